@@ -1410,7 +1410,7 @@ type RevokeRequest struct {
 	// The seq of the message to revoke.
 	Seq uint64 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
 	// A tribe moderator's reason for deleting a post or comment, up to 500 characters. The author sees it in
-	// Reports.Notices.
+	// Sanctions.List.
 	Reason        string `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

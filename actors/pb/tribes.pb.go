@@ -85,144 +85,7 @@ func (x TribeRecord_What) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use TribeRecord_What.Descriptor instead.
 func (TribeRecord_What) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{91, 0}
-}
-
-type ReportCase_Kind int32
-
-const (
-	ReportCase_KIND_UNSPECIFIED ReportCase_Kind = 0
-	ReportCase_POST             ReportCase_Kind = 1
-	ReportCase_COMMENT          ReportCase_Kind = 2
-	ReportCase_MESSAGE          ReportCase_Kind = 3 // A message in one of the tribe's groups.
-	ReportCase_PERSON           ReportCase_Kind = 4
-	ReportCase_ALBUM_ITEM       ReportCase_Kind = 5
-	ReportCase_TRIBE            ReportCase_Kind = 6 // The tribe itself. `accused` is its owner.
-	ReportCase_PAGE             ReportCase_Kind = 7
-)
-
-// Enum value maps for ReportCase_Kind.
-var (
-	ReportCase_Kind_name = map[int32]string{
-		0: "KIND_UNSPECIFIED",
-		1: "POST",
-		2: "COMMENT",
-		3: "MESSAGE",
-		4: "PERSON",
-		5: "ALBUM_ITEM",
-		6: "TRIBE",
-		7: "PAGE",
-	}
-	ReportCase_Kind_value = map[string]int32{
-		"KIND_UNSPECIFIED": 0,
-		"POST":             1,
-		"COMMENT":          2,
-		"MESSAGE":          3,
-		"PERSON":           4,
-		"ALBUM_ITEM":       5,
-		"TRIBE":            6,
-		"PAGE":             7,
-	}
-)
-
-func (x ReportCase_Kind) Enum() *ReportCase_Kind {
-	p := new(ReportCase_Kind)
-	*p = x
-	return p
-}
-
-func (x ReportCase_Kind) String() string {
-	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
-}
-
-func (ReportCase_Kind) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_tribes_tribes_proto_enumTypes[1].Descriptor()
-}
-
-func (ReportCase_Kind) Type() protoreflect.EnumType {
-	return &file_actors_feature_tribes_tribes_proto_enumTypes[1]
-}
-
-func (x ReportCase_Kind) Number() protoreflect.EnumNumber {
-	return protoreflect.EnumNumber(x)
-}
-
-// Deprecated: Use ReportCase_Kind.Descriptor instead.
-func (ReportCase_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{95, 0}
-}
-
-type CaseReport_Reason int32
-
-const (
-	CaseReport_REASON_UNSPECIFIED CaseReport_Reason = 0
-	CaseReport_SPAM               CaseReport_Reason = 1
-	CaseReport_HARASSMENT         CaseReport_Reason = 2
-	CaseReport_HATE               CaseReport_Reason = 3
-	CaseReport_VIOLENCE           CaseReport_Reason = 4
-	CaseReport_SEXUAL             CaseReport_Reason = 5
-	CaseReport_CHILD_SAFETY       CaseReport_Reason = 6
-	CaseReport_ILLEGAL            CaseReport_Reason = 7
-	CaseReport_PRIVACY            CaseReport_Reason = 8
-	CaseReport_RULES              CaseReport_Reason = 9 // A violation of the tribe's rules.
-	CaseReport_OTHER              CaseReport_Reason = 10
-)
-
-// Enum value maps for CaseReport_Reason.
-var (
-	CaseReport_Reason_name = map[int32]string{
-		0:  "REASON_UNSPECIFIED",
-		1:  "SPAM",
-		2:  "HARASSMENT",
-		3:  "HATE",
-		4:  "VIOLENCE",
-		5:  "SEXUAL",
-		6:  "CHILD_SAFETY",
-		7:  "ILLEGAL",
-		8:  "PRIVACY",
-		9:  "RULES",
-		10: "OTHER",
-	}
-	CaseReport_Reason_value = map[string]int32{
-		"REASON_UNSPECIFIED": 0,
-		"SPAM":               1,
-		"HARASSMENT":         2,
-		"HATE":               3,
-		"VIOLENCE":           4,
-		"SEXUAL":             5,
-		"CHILD_SAFETY":       6,
-		"ILLEGAL":            7,
-		"PRIVACY":            8,
-		"RULES":              9,
-		"OTHER":              10,
-	}
-)
-
-func (x CaseReport_Reason) Enum() *CaseReport_Reason {
-	p := new(CaseReport_Reason)
-	*p = x
-	return p
-}
-
-func (x CaseReport_Reason) String() string {
-	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
-}
-
-func (CaseReport_Reason) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_tribes_tribes_proto_enumTypes[2].Descriptor()
-}
-
-func (CaseReport_Reason) Type() protoreflect.EnumType {
-	return &file_actors_feature_tribes_tribes_proto_enumTypes[2]
-}
-
-func (x CaseReport_Reason) Number() protoreflect.EnumNumber {
-	return protoreflect.EnumNumber(x)
-}
-
-// Deprecated: Use CaseReport_Reason.Descriptor instead.
-func (CaseReport_Reason) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{99, 0}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{63, 0}
 }
 
 // CreateTribeRequest requires a `request_id`, from which the tribe's ID is derived.
@@ -3139,1297 +3002,6 @@ func (x *MayFetchTribeFileResponse) GetYes() bool {
 	return false
 }
 
-// SendReportRequest identifies what is being reported. Set `seq` for a post or message, `user_id` for a
-// member, or neither for the tribe or page itself.
-type SendReportRequest struct {
-	state          protoimpl.MessageState `protogen:"open.v1"`
-	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // The ID of the tribe or page.
-	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	PlaceId        uint64                 `protobuf:"varint,3,opt,name=place_id,json=placeId,proto3" json:"place_id,omitempty"` // The ID of the thread or group that contains the message. Zero for a post.
-	Seq            uint64                 `protobuf:"varint,4,opt,name=seq,proto3" json:"seq,omitempty"`
-	UserId         string                 `protobuf:"bytes,5,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	Reason         CaseReport_Reason      `protobuf:"varint,6,opt,name=reason,proto3,enum=kith.v1.CaseReport_Reason" json:"reason,omitempty"`
-	// Optional details for adult moderators and the operator, up to 1,024 characters. Moderators do not
-	// receive the text if the caller is banned.
-	Text          string `protobuf:"bytes,7,opt,name=text,proto3" json:"text,omitempty"`
-	ItemId        uint64 `protobuf:"varint,8,opt,name=item_id,json=itemId,proto3" json:"item_id,omitempty"` // To report an album item, its ID. `seq` must identify the album.
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *SendReportRequest) Reset() {
-	*x = SendReportRequest{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[53]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *SendReportRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*SendReportRequest) ProtoMessage() {}
-
-func (x *SendReportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[53]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use SendReportRequest.ProtoReflect.Descriptor instead.
-func (*SendReportRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{53}
-}
-
-func (x *SendReportRequest) GetConversationId() uint64 {
-	if x != nil {
-		return x.ConversationId
-	}
-	return 0
-}
-
-func (x *SendReportRequest) GetRequestId() string {
-	if x != nil {
-		return x.RequestId
-	}
-	return ""
-}
-
-func (x *SendReportRequest) GetPlaceId() uint64 {
-	if x != nil {
-		return x.PlaceId
-	}
-	return 0
-}
-
-func (x *SendReportRequest) GetSeq() uint64 {
-	if x != nil {
-		return x.Seq
-	}
-	return 0
-}
-
-func (x *SendReportRequest) GetUserId() string {
-	if x != nil {
-		return x.UserId
-	}
-	return ""
-}
-
-func (x *SendReportRequest) GetReason() CaseReport_Reason {
-	if x != nil {
-		return x.Reason
-	}
-	return CaseReport_REASON_UNSPECIFIED
-}
-
-func (x *SendReportRequest) GetText() string {
-	if x != nil {
-		return x.Text
-	}
-	return ""
-}
-
-func (x *SendReportRequest) GetItemId() uint64 {
-	if x != nil {
-		return x.ItemId
-	}
-	return 0
-}
-
-type SendReportResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *SendReportResponse) Reset() {
-	*x = SendReportResponse{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[54]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *SendReportResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*SendReportResponse) ProtoMessage() {}
-
-func (x *SendReportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[54]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use SendReportResponse.ProtoReflect.Descriptor instead.
-func (*SendReportResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{54}
-}
-
-type ListReportsRequest struct {
-	state          protoimpl.MessageState `protogen:"open.v1"`
-	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	Cursor         string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`                // The cursor from the previous response. Omit it for the first page.
-	Limit          uint32                 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`                 // The page size. The default and maximum is 20.
-	CaseId         uint64                 `protobuf:"varint,4,opt,name=case_id,json=caseId,proto3" json:"case_id,omitempty"` // If set, returns only this case.
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
-}
-
-func (x *ListReportsRequest) Reset() {
-	*x = ListReportsRequest{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[55]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *ListReportsRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*ListReportsRequest) ProtoMessage() {}
-
-func (x *ListReportsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[55]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use ListReportsRequest.ProtoReflect.Descriptor instead.
-func (*ListReportsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{55}
-}
-
-func (x *ListReportsRequest) GetConversationId() uint64 {
-	if x != nil {
-		return x.ConversationId
-	}
-	return 0
-}
-
-func (x *ListReportsRequest) GetCursor() string {
-	if x != nil {
-		return x.Cursor
-	}
-	return ""
-}
-
-func (x *ListReportsRequest) GetLimit() uint32 {
-	if x != nil {
-		return x.Limit
-	}
-	return 0
-}
-
-func (x *ListReportsRequest) GetCaseId() uint64 {
-	if x != nil {
-		return x.CaseId
-	}
-	return 0
-}
-
-type ListReportsResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Cases         []*ReportCaseItem      `protobuf:"bytes,1,rep,name=cases,proto3" json:"cases,omitempty"`
-	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // The cursor for the next page. Empty on the last page.
-	Open          uint32                 `protobuf:"varint,3,opt,name=open,proto3" json:"open,omitempty"`    // The total number of open cases that the caller can see.
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *ListReportsResponse) Reset() {
-	*x = ListReportsResponse{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[56]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *ListReportsResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*ListReportsResponse) ProtoMessage() {}
-
-func (x *ListReportsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[56]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use ListReportsResponse.ProtoReflect.Descriptor instead.
-func (*ListReportsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{56}
-}
-
-func (x *ListReportsResponse) GetCases() []*ReportCaseItem {
-	if x != nil {
-		return x.Cases
-	}
-	return nil
-}
-
-func (x *ListReportsResponse) GetCursor() string {
-	if x != nil {
-		return x.Cursor
-	}
-	return ""
-}
-
-func (x *ListReportsResponse) GetOpen() uint32 {
-	if x != nil {
-		return x.Open
-	}
-	return 0
-}
-
-type ReportCaseItem struct {
-	state protoimpl.MessageState `protogen:"open.v1"`
-	Id    uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
-	About *ReportCase            `protobuf:"bytes,2,opt,name=about,proto3" json:"about,omitempty"`
-	// The content as it was when first reported. To download its files, pass the tribe's or page's
-	// `conversation_id` and no `seq`. For a reported tribe, it contains the name, description, rules, tags,
-	// question and cover. For a page, it contains the owner's profile.
-	Content       *Content      `protobuf:"bytes,3,opt,name=content,proto3" json:"content,omitempty"`
-	Reports       []*CaseReport `protobuf:"bytes,4,rep,name=reports,proto3" json:"reports,omitempty"` // The first 10 reports, and the first severe report.
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *ReportCaseItem) Reset() {
-	*x = ReportCaseItem{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[57]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *ReportCaseItem) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*ReportCaseItem) ProtoMessage() {}
-
-func (x *ReportCaseItem) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[57]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use ReportCaseItem.ProtoReflect.Descriptor instead.
-func (*ReportCaseItem) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{57}
-}
-
-func (x *ReportCaseItem) GetId() uint64 {
-	if x != nil {
-		return x.Id
-	}
-	return 0
-}
-
-func (x *ReportCaseItem) GetAbout() *ReportCase {
-	if x != nil {
-		return x.About
-	}
-	return nil
-}
-
-func (x *ReportCaseItem) GetContent() *Content {
-	if x != nil {
-		return x.Content
-	}
-	return nil
-}
-
-func (x *ReportCaseItem) GetReports() []*CaseReport {
-	if x != nil {
-		return x.Reports
-	}
-	return nil
-}
-
-type DecideReportRequest struct {
-	state          protoimpl.MessageState `protogen:"open.v1"`
-	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	CaseId         uint64                 `protobuf:"varint,3,opt,name=case_id,json=caseId,proto3" json:"case_id,omitempty"`
-	Remove         bool                   `protobuf:"varint,4,opt,name=remove,proto3" json:"remove,omitempty"`     // True deletes the content for everyone. False dismisses the case.
-	Reason         string                 `protobuf:"bytes,5,opt,name=reason,proto3" json:"reason,omitempty"`      // Required with `remove`, and shown to the author. Up to 500 characters.
-	Escalate       bool                   `protobuf:"varint,6,opt,name=escalate,proto3" json:"escalate,omitempty"` // Hands the case over to the operator. Can be combined with `remove`.
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
-}
-
-func (x *DecideReportRequest) Reset() {
-	*x = DecideReportRequest{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[58]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *DecideReportRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*DecideReportRequest) ProtoMessage() {}
-
-func (x *DecideReportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[58]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use DecideReportRequest.ProtoReflect.Descriptor instead.
-func (*DecideReportRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{58}
-}
-
-func (x *DecideReportRequest) GetConversationId() uint64 {
-	if x != nil {
-		return x.ConversationId
-	}
-	return 0
-}
-
-func (x *DecideReportRequest) GetRequestId() string {
-	if x != nil {
-		return x.RequestId
-	}
-	return ""
-}
-
-func (x *DecideReportRequest) GetCaseId() uint64 {
-	if x != nil {
-		return x.CaseId
-	}
-	return 0
-}
-
-func (x *DecideReportRequest) GetRemove() bool {
-	if x != nil {
-		return x.Remove
-	}
-	return false
-}
-
-func (x *DecideReportRequest) GetReason() string {
-	if x != nil {
-		return x.Reason
-	}
-	return ""
-}
-
-func (x *DecideReportRequest) GetEscalate() bool {
-	if x != nil {
-		return x.Escalate
-	}
-	return false
-}
-
-type DecideReportResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *DecideReportResponse) Reset() {
-	*x = DecideReportResponse{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[59]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *DecideReportResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*DecideReportResponse) ProtoMessage() {}
-
-func (x *DecideReportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[59]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use DecideReportResponse.ProtoReflect.Descriptor instead.
-func (*DecideReportResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{59}
-}
-
-type WaitingReportsRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Cursor        string                 `protobuf:"bytes,1,opt,name=cursor,proto3" json:"cursor,omitempty"` // The cursor from the previous response. Omit it for the first page.
-	Limit         uint32                 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`  // The page size. The tenant's policy sets the default and maximum.
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *WaitingReportsRequest) Reset() {
-	*x = WaitingReportsRequest{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[60]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *WaitingReportsRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*WaitingReportsRequest) ProtoMessage() {}
-
-func (x *WaitingReportsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[60]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use WaitingReportsRequest.ProtoReflect.Descriptor instead.
-func (*WaitingReportsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{60}
-}
-
-func (x *WaitingReportsRequest) GetCursor() string {
-	if x != nil {
-		return x.Cursor
-	}
-	return ""
-}
-
-func (x *WaitingReportsRequest) GetLimit() uint32 {
-	if x != nil {
-		return x.Limit
-	}
-	return 0
-}
-
-type WaitingReportsResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Cases         []*OperatorCase        `protobuf:"bytes,1,rep,name=cases,proto3" json:"cases,omitempty"`   // Call Reports.List for the details of a case.
-	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // The cursor for the next page. Empty on the last page.
-	All           *OperatorCases         `protobuf:"bytes,3,opt,name=all,proto3" json:"all,omitempty"`       // The totals for the whole queue.
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *WaitingReportsResponse) Reset() {
-	*x = WaitingReportsResponse{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[61]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *WaitingReportsResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*WaitingReportsResponse) ProtoMessage() {}
-
-func (x *WaitingReportsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[61]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use WaitingReportsResponse.ProtoReflect.Descriptor instead.
-func (*WaitingReportsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{61}
-}
-
-func (x *WaitingReportsResponse) GetCases() []*OperatorCase {
-	if x != nil {
-		return x.Cases
-	}
-	return nil
-}
-
-func (x *WaitingReportsResponse) GetCursor() string {
-	if x != nil {
-		return x.Cursor
-	}
-	return ""
-}
-
-func (x *WaitingReportsResponse) GetAll() *OperatorCases {
-	if x != nil {
-		return x.All
-	}
-	return nil
-}
-
-type UpdateReportQueueRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Row           *OperatorCase          `protobuf:"bytes,1,opt,name=row,proto3" json:"row,omitempty"`
-	Closed        bool                   `protobuf:"varint,2,opt,name=closed,proto3" json:"closed,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *UpdateReportQueueRequest) Reset() {
-	*x = UpdateReportQueueRequest{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[62]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *UpdateReportQueueRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*UpdateReportQueueRequest) ProtoMessage() {}
-
-func (x *UpdateReportQueueRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[62]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use UpdateReportQueueRequest.ProtoReflect.Descriptor instead.
-func (*UpdateReportQueueRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{62}
-}
-
-func (x *UpdateReportQueueRequest) GetRow() *OperatorCase {
-	if x != nil {
-		return x.Row
-	}
-	return nil
-}
-
-func (x *UpdateReportQueueRequest) GetClosed() bool {
-	if x != nil {
-		return x.Closed
-	}
-	return false
-}
-
-type UpdateReportQueueResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *UpdateReportQueueResponse) Reset() {
-	*x = UpdateReportQueueResponse{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[63]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *UpdateReportQueueResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*UpdateReportQueueResponse) ProtoMessage() {}
-
-func (x *UpdateReportQueueResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[63]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use UpdateReportQueueResponse.ProtoReflect.Descriptor instead.
-func (*UpdateReportQueueResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{63}
-}
-
-type RemovalNoticesRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *RemovalNoticesRequest) Reset() {
-	*x = RemovalNoticesRequest{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[64]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *RemovalNoticesRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*RemovalNoticesRequest) ProtoMessage() {}
-
-func (x *RemovalNoticesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[64]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use RemovalNoticesRequest.ProtoReflect.Descriptor instead.
-func (*RemovalNoticesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{64}
-}
-
-type RemovalNoticesResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Notices       []*RemovalNotice       `protobuf:"bytes,1,rep,name=notices,proto3" json:"notices,omitempty"` // The 40 most recent notices.
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *RemovalNoticesResponse) Reset() {
-	*x = RemovalNoticesResponse{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[65]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *RemovalNoticesResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*RemovalNoticesResponse) ProtoMessage() {}
-
-func (x *RemovalNoticesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[65]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use RemovalNoticesResponse.ProtoReflect.Descriptor instead.
-func (*RemovalNoticesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{65}
-}
-
-func (x *RemovalNoticesResponse) GetNotices() []*RemovalNotice {
-	if x != nil {
-		return x.Notices
-	}
-	return nil
-}
-
-type QuoteReportedRequest struct {
-	state          protoimpl.MessageState `protogen:"open.v1"`
-	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
-	TribeId        uint64                 `protobuf:"varint,3,opt,name=tribe_id,json=tribeId,proto3" json:"tribe_id,omitempty"`
-	OfCase         bool                   `protobuf:"varint,4,opt,name=of_case,json=ofCase,proto3" json:"of_case,omitempty"` // Returns only the content, for an existing case that the caller may see.
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
-}
-
-func (x *QuoteReportedRequest) Reset() {
-	*x = QuoteReportedRequest{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[66]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *QuoteReportedRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*QuoteReportedRequest) ProtoMessage() {}
-
-func (x *QuoteReportedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[66]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use QuoteReportedRequest.ProtoReflect.Descriptor instead.
-func (*QuoteReportedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{66}
-}
-
-func (x *QuoteReportedRequest) GetConversationId() uint64 {
-	if x != nil {
-		return x.ConversationId
-	}
-	return 0
-}
-
-func (x *QuoteReportedRequest) GetSeq() uint64 {
-	if x != nil {
-		return x.Seq
-	}
-	return 0
-}
-
-func (x *QuoteReportedRequest) GetTribeId() uint64 {
-	if x != nil {
-		return x.TribeId
-	}
-	return 0
-}
-
-func (x *QuoteReportedRequest) GetOfCase() bool {
-	if x != nil {
-		return x.OfCase
-	}
-	return false
-}
-
-type QuoteReportedResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	About         *ReportCase            `protobuf:"bytes,1,opt,name=about,proto3" json:"about,omitempty"`
-	Content       *Content               `protobuf:"bytes,2,opt,name=content,proto3" json:"content,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *QuoteReportedResponse) Reset() {
-	*x = QuoteReportedResponse{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[67]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *QuoteReportedResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*QuoteReportedResponse) ProtoMessage() {}
-
-func (x *QuoteReportedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[67]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use QuoteReportedResponse.ProtoReflect.Descriptor instead.
-func (*QuoteReportedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{67}
-}
-
-func (x *QuoteReportedResponse) GetAbout() *ReportCase {
-	if x != nil {
-		return x.About
-	}
-	return nil
-}
-
-func (x *QuoteReportedResponse) GetContent() *Content {
-	if x != nil {
-		return x.Content
-	}
-	return nil
-}
-
-type MaySendReportRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Object        uint64                 `protobuf:"varint,1,opt,name=object,proto3" json:"object,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *MaySendReportRequest) Reset() {
-	*x = MaySendReportRequest{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[68]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *MaySendReportRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*MaySendReportRequest) ProtoMessage() {}
-
-func (x *MaySendReportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[68]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use MaySendReportRequest.ProtoReflect.Descriptor instead.
-func (*MaySendReportRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{68}
-}
-
-func (x *MaySendReportRequest) GetObject() uint64 {
-	if x != nil {
-		return x.Object
-	}
-	return 0
-}
-
-type MaySendReportResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Repeated      bool                   `protobuf:"varint,1,opt,name=repeated,proto3" json:"repeated,omitempty"`
-	UsedUp        bool                   `protobuf:"varint,2,opt,name=used_up,json=usedUp,proto3" json:"used_up,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *MaySendReportResponse) Reset() {
-	*x = MaySendReportResponse{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[69]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *MaySendReportResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*MaySendReportResponse) ProtoMessage() {}
-
-func (x *MaySendReportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[69]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use MaySendReportResponse.ProtoReflect.Descriptor instead.
-func (*MaySendReportResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{69}
-}
-
-func (x *MaySendReportResponse) GetRepeated() bool {
-	if x != nil {
-		return x.Repeated
-	}
-	return false
-}
-
-func (x *MaySendReportResponse) GetUsedUp() bool {
-	if x != nil {
-		return x.UsedUp
-	}
-	return false
-}
-
-type ReportSentRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Object        uint64                 `protobuf:"varint,1,opt,name=object,proto3" json:"object,omitempty"`
-	Report        *SentReport            `protobuf:"bytes,2,opt,name=report,proto3" json:"report,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *ReportSentRequest) Reset() {
-	*x = ReportSentRequest{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[70]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *ReportSentRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*ReportSentRequest) ProtoMessage() {}
-
-func (x *ReportSentRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[70]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use ReportSentRequest.ProtoReflect.Descriptor instead.
-func (*ReportSentRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{70}
-}
-
-func (x *ReportSentRequest) GetObject() uint64 {
-	if x != nil {
-		return x.Object
-	}
-	return 0
-}
-
-func (x *ReportSentRequest) GetReport() *SentReport {
-	if x != nil {
-		return x.Report
-	}
-	return nil
-}
-
-type ReportSentResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *ReportSentResponse) Reset() {
-	*x = ReportSentResponse{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[71]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *ReportSentResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*ReportSentResponse) ProtoMessage() {}
-
-func (x *ReportSentResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[71]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use ReportSentResponse.ProtoReflect.Descriptor instead.
-func (*ReportSentResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{71}
-}
-
-type RemoveReportedRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
-	ItemId        uint64                 `protobuf:"varint,2,opt,name=item_id,json=itemId,proto3" json:"item_id,omitempty"` // If set, a hook in package albums removes only this item.
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *RemoveReportedRequest) Reset() {
-	*x = RemoveReportedRequest{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[72]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *RemoveReportedRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*RemoveReportedRequest) ProtoMessage() {}
-
-func (x *RemoveReportedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[72]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use RemoveReportedRequest.ProtoReflect.Descriptor instead.
-func (*RemoveReportedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{72}
-}
-
-func (x *RemoveReportedRequest) GetSeq() uint64 {
-	if x != nil {
-		return x.Seq
-	}
-	return 0
-}
-
-func (x *RemoveReportedRequest) GetItemId() uint64 {
-	if x != nil {
-		return x.ItemId
-	}
-	return 0
-}
-
-type RemoveReportedResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *RemoveReportedResponse) Reset() {
-	*x = RemoveReportedResponse{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[73]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *RemoveReportedResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*RemoveReportedResponse) ProtoMessage() {}
-
-func (x *RemoveReportedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[73]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use RemoveReportedResponse.ProtoReflect.Descriptor instead.
-func (*RemoveReportedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{73}
-}
-
-type NotifyRemovalRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Notice        *RemovalNotice         `protobuf:"bytes,1,opt,name=notice,proto3" json:"notice,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *NotifyRemovalRequest) Reset() {
-	*x = NotifyRemovalRequest{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[74]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *NotifyRemovalRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*NotifyRemovalRequest) ProtoMessage() {}
-
-func (x *NotifyRemovalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[74]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use NotifyRemovalRequest.ProtoReflect.Descriptor instead.
-func (*NotifyRemovalRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{74}
-}
-
-func (x *NotifyRemovalRequest) GetNotice() *RemovalNotice {
-	if x != nil {
-		return x.Notice
-	}
-	return nil
-}
-
-type NotifyRemovalResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *NotifyRemovalResponse) Reset() {
-	*x = NotifyRemovalResponse{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[75]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *NotifyRemovalResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*NotifyRemovalResponse) ProtoMessage() {}
-
-func (x *NotifyRemovalResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[75]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use NotifyRemovalResponse.ProtoReflect.Descriptor instead.
-func (*NotifyRemovalResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{75}
-}
-
-type ExpireReportRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	CaseId        uint64                 `protobuf:"varint,1,opt,name=case_id,json=caseId,proto3" json:"case_id,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *ExpireReportRequest) Reset() {
-	*x = ExpireReportRequest{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[76]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *ExpireReportRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*ExpireReportRequest) ProtoMessage() {}
-
-func (x *ExpireReportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[76]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use ExpireReportRequest.ProtoReflect.Descriptor instead.
-func (*ExpireReportRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{76}
-}
-
-func (x *ExpireReportRequest) GetCaseId() uint64 {
-	if x != nil {
-		return x.CaseId
-	}
-	return 0
-}
-
-type ExpireReportResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *ExpireReportResponse) Reset() {
-	*x = ExpireReportResponse{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[77]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *ExpireReportResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*ExpireReportResponse) ProtoMessage() {}
-
-func (x *ExpireReportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[77]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use ExpireReportResponse.ProtoReflect.Descriptor instead.
-func (*ExpireReportResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{77}
-}
-
 // TribeFounded is the first event of a tribe.
 type TribeFounded struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -4440,7 +3012,7 @@ type TribeFounded struct {
 
 func (x *TribeFounded) Reset() {
 	*x = TribeFounded{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[78]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4452,7 +3024,7 @@ func (x *TribeFounded) String() string {
 func (*TribeFounded) ProtoMessage() {}
 
 func (x *TribeFounded) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[78]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4465,7 +3037,7 @@ func (x *TribeFounded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TribeFounded.ProtoReflect.Descriptor instead.
 func (*TribeFounded) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{78}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *TribeFounded) GetName() string {
@@ -4485,7 +3057,7 @@ type TribeChanged struct {
 
 func (x *TribeChanged) Reset() {
 	*x = TribeChanged{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[79]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4497,7 +3069,7 @@ func (x *TribeChanged) String() string {
 func (*TribeChanged) ProtoMessage() {}
 
 func (x *TribeChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[79]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4510,7 +3082,7 @@ func (x *TribeChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TribeChanged.ProtoReflect.Descriptor instead.
 func (*TribeChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{79}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{54}
 }
 
 // TribeDissolving is sent to members when a dissolved tribe's grace period starts. GroupDissolved follows
@@ -4524,7 +3096,7 @@ type TribeDissolving struct {
 
 func (x *TribeDissolving) Reset() {
 	*x = TribeDissolving{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[80]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4536,7 +3108,7 @@ func (x *TribeDissolving) String() string {
 func (*TribeDissolving) ProtoMessage() {}
 
 func (x *TribeDissolving) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[80]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4549,7 +3121,7 @@ func (x *TribeDissolving) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TribeDissolving.ProtoReflect.Descriptor instead.
 func (*TribeDissolving) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{80}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *TribeDissolving) GetEndsAt() int64 {
@@ -4568,7 +3140,7 @@ type TribeRestored struct {
 
 func (x *TribeRestored) Reset() {
 	*x = TribeRestored{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[81]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4580,7 +3152,7 @@ func (x *TribeRestored) String() string {
 func (*TribeRestored) ProtoMessage() {}
 
 func (x *TribeRestored) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[81]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4593,7 +3165,7 @@ func (x *TribeRestored) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TribeRestored.ProtoReflect.Descriptor instead.
 func (*TribeRestored) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{81}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{56}
 }
 
 // TribeGroupsChanged is sent to members when a group is added to or removed from the tribe.
@@ -4605,7 +3177,7 @@ type TribeGroupsChanged struct {
 
 func (x *TribeGroupsChanged) Reset() {
 	*x = TribeGroupsChanged{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[82]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4617,7 +3189,7 @@ func (x *TribeGroupsChanged) String() string {
 func (*TribeGroupsChanged) ProtoMessage() {}
 
 func (x *TribeGroupsChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[82]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4630,7 +3202,7 @@ func (x *TribeGroupsChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TribeGroupsChanged.ProtoReflect.Descriptor instead.
 func (*TribeGroupsChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{82}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{57}
 }
 
 // GroupDetached is sent to a group's members when it is detached from its tribe and becomes invite-only.
@@ -4642,7 +3214,7 @@ type GroupDetached struct {
 
 func (x *GroupDetached) Reset() {
 	*x = GroupDetached{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[83]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4654,7 +3226,7 @@ func (x *GroupDetached) String() string {
 func (*GroupDetached) ProtoMessage() {}
 
 func (x *GroupDetached) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[83]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4667,136 +3239,7 @@ func (x *GroupDetached) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupDetached.ProtoReflect.Descriptor instead.
 func (*GroupDetached) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{83}
-}
-
-// ReportsChanged is sent to a tribe's moderators when a case is opened, updated or decided. Call
-// Reports.List to refresh.
-type ReportsChanged struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *ReportsChanged) Reset() {
-	*x = ReportsChanged{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[84]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *ReportsChanged) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*ReportsChanged) ProtoMessage() {}
-
-func (x *ReportsChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[84]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use ReportsChanged.ProtoReflect.Descriptor instead.
-func (*ReportsChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{84}
-}
-
-// ContentRemoved is sent to a user when a moderator removes their content.
-type ContentRemoved struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Notice        *RemovalNotice         `protobuf:"bytes,1,opt,name=notice,proto3" json:"notice,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *ContentRemoved) Reset() {
-	*x = ContentRemoved{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[85]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *ContentRemoved) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*ContentRemoved) ProtoMessage() {}
-
-func (x *ContentRemoved) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[85]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use ContentRemoved.ProtoReflect.Descriptor instead.
-func (*ContentRemoved) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{85}
-}
-
-func (x *ContentRemoved) GetNotice() *RemovalNotice {
-	if x != nil {
-		return x.Notice
-	}
-	return nil
-}
-
-// ReportEscalated is sent when a case enters the operator's queue or becomes severe. Only webhooks receive
-// it.
-type ReportEscalated struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Report        *OperatorCase          `protobuf:"bytes,1,opt,name=report,proto3" json:"report,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *ReportEscalated) Reset() {
-	*x = ReportEscalated{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[86]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *ReportEscalated) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*ReportEscalated) ProtoMessage() {}
-
-func (x *ReportEscalated) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[86]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use ReportEscalated.ProtoReflect.Descriptor instead.
-func (*ReportEscalated) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{86}
-}
-
-func (x *ReportEscalated) GetReport() *OperatorCase {
-	if x != nil {
-		return x.Report
-	}
-	return nil
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{58}
 }
 
 // A Tribe stores the tribe-specific settings. The name and visibility are stored in Conversation.
@@ -4818,7 +3261,7 @@ type Tribe struct {
 
 func (x *Tribe) Reset() {
 	*x = Tribe{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[87]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4830,7 +3273,7 @@ func (x *Tribe) String() string {
 func (*Tribe) ProtoMessage() {}
 
 func (x *Tribe) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[87]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4843,7 +3286,7 @@ func (x *Tribe) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tribe.ProtoReflect.Descriptor instead.
 func (*Tribe) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{87}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *Tribe) GetDescription() string {
@@ -4916,18 +3359,17 @@ func (x *Tribe) GetEndsAt() int64 {
 	return 0
 }
 
-// TribeCounts stores the last record number and case ID that a tribe assigned.
+// TribeCounts stores the last record number that a tribe assigned.
 type TribeCounts struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Record        uint64                 `protobuf:"varint,1,opt,name=record,proto3" json:"record,omitempty"`
-	CaseId        uint64                 `protobuf:"varint,2,opt,name=case_id,json=caseId,proto3" json:"case_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *TribeCounts) Reset() {
 	*x = TribeCounts{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[88]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4939,7 +3381,7 @@ func (x *TribeCounts) String() string {
 func (*TribeCounts) ProtoMessage() {}
 
 func (x *TribeCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[88]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4952,19 +3394,12 @@ func (x *TribeCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TribeCounts.ProtoReflect.Descriptor instead.
 func (*TribeCounts) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{88}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *TribeCounts) GetRecord() uint64 {
 	if x != nil {
 		return x.Record
-	}
-	return 0
-}
-
-func (x *TribeCounts) GetCaseId() uint64 {
-	if x != nil {
-		return x.CaseId
 	}
 	return 0
 }
@@ -4979,7 +3414,7 @@ type TribeName struct {
 
 func (x *TribeName) Reset() {
 	*x = TribeName{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[89]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4991,7 +3426,7 @@ func (x *TribeName) String() string {
 func (*TribeName) ProtoMessage() {}
 
 func (x *TribeName) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[89]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5004,7 +3439,7 @@ func (x *TribeName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TribeName.ProtoReflect.Descriptor instead.
 func (*TribeName) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{89}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *TribeName) GetConversationId() uint64 {
@@ -5024,7 +3459,7 @@ type OwnTribe struct {
 
 func (x *OwnTribe) Reset() {
 	*x = OwnTribe{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[90]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5036,7 +3471,7 @@ func (x *OwnTribe) String() string {
 func (*OwnTribe) ProtoMessage() {}
 
 func (x *OwnTribe) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[90]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5049,7 +3484,7 @@ func (x *OwnTribe) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnTribe.ProtoReflect.Descriptor instead.
 func (*OwnTribe) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{90}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *OwnTribe) GetOwner() bool {
@@ -5072,7 +3507,7 @@ type TribeRecord struct {
 
 func (x *TribeRecord) Reset() {
 	*x = TribeRecord{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[91]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5084,7 +3519,7 @@ func (x *TribeRecord) String() string {
 func (*TribeRecord) ProtoMessage() {}
 
 func (x *TribeRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[91]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5097,7 +3532,7 @@ func (x *TribeRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TribeRecord.ProtoReflect.Descriptor instead.
 func (*TribeRecord) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{91}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *TribeRecord) GetWhat() TribeRecord_What {
@@ -5131,7 +3566,7 @@ type TribeRecordPlace struct {
 
 func (x *TribeRecordPlace) Reset() {
 	*x = TribeRecordPlace{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[92]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5143,7 +3578,7 @@ func (x *TribeRecordPlace) String() string {
 func (*TribeRecordPlace) ProtoMessage() {}
 
 func (x *TribeRecordPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[92]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5156,7 +3591,7 @@ func (x *TribeRecordPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TribeRecordPlace.ProtoReflect.Descriptor instead.
 func (*TribeRecordPlace) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{92}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *TribeRecordPlace) GetMember() uint32 {
@@ -5176,7 +3611,7 @@ type TribeGroup struct {
 
 func (x *TribeGroup) Reset() {
 	*x = TribeGroup{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[93]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5188,7 +3623,7 @@ func (x *TribeGroup) String() string {
 func (*TribeGroup) ProtoMessage() {}
 
 func (x *TribeGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[93]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5201,7 +3636,7 @@ func (x *TribeGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TribeGroup.ProtoReflect.Descriptor instead.
 func (*TribeGroup) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{93}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *TribeGroup) GetBy() uint32 {
@@ -5222,7 +3657,7 @@ type TribeLeaveCount struct {
 
 func (x *TribeLeaveCount) Reset() {
 	*x = TribeLeaveCount{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[94]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5234,7 +3669,7 @@ func (x *TribeLeaveCount) String() string {
 func (*TribeLeaveCount) ProtoMessage() {}
 
 func (x *TribeLeaveCount) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[94]
+	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5247,615 +3682,12 @@ func (x *TribeLeaveCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TribeLeaveCount.ProtoReflect.Descriptor instead.
 func (*TribeLeaveCount) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{94}
+	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *TribeLeaveCount) GetCount() uint64 {
 	if x != nil {
 		return x.Count
-	}
-	return 0
-}
-
-// A ReportCase collects the reports about one item. It is excluded from the reported user's data export,
-// because they could infer who reported them.
-type ReportCase struct {
-	state     protoimpl.MessageState `protogen:"open.v1"`
-	Kind      ReportCase_Kind        `protobuf:"varint,1,opt,name=kind,proto3,enum=kith.v1.ReportCase_Kind" json:"kind,omitempty"`
-	PlaceId   uint64                 `protobuf:"varint,2,opt,name=place_id,json=placeId,proto3" json:"place_id,omitempty"` // The ID of the thread or group that contains the message.
-	Seq       uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
-	Post      uint64                 `protobuf:"varint,4,opt,name=post,proto3" json:"post,omitempty"`      // For a comment, the seq of its post.
-	Accused   string                 `protobuf:"bytes,5,opt,name=accused,proto3" json:"accused,omitempty"` // The reported user's ID. Empty if their account was already erased.
-	At        int64                  `protobuf:"varint,6,opt,name=at,proto3" json:"at,omitempty"`          // The time of the first report, in Unix milliseconds.
-	Reporters uint32                 `protobuf:"varint,7,opt,name=reporters,proto3" json:"reporters,omitempty"`
-	Refs      []string               `protobuf:"bytes,8,rep,name=refs,proto3" json:"refs,omitempty"`                          // The files retained as evidence.
-	EditedAt  int64                  `protobuf:"varint,9,opt,name=edited_at,json=editedAt,proto3" json:"edited_at,omitempty"` // When the message was last edited, in Unix milliseconds. Each version has its own case.
-	ItemId    uint64                 `protobuf:"varint,10,opt,name=item_id,json=itemId,proto3" json:"item_id,omitempty"`      // For an album item, its ID.
-	// Whether the case is in the operator's queue.
-	ForOperator  bool `protobuf:"varint,11,opt,name=for_operator,json=forOperator,proto3" json:"for_operator,omitempty"`
-	OnlyOperator bool `protobuf:"varint,12,opt,name=only_operator,json=onlyOperator,proto3" json:"only_operator,omitempty"` // Whether the case is hidden from moderators.
-	Severe       bool `protobuf:"varint,13,opt,name=severe,proto3" json:"severe,omitempty"`                                 // Whether any report has the reason CHILD_SAFETY or ILLEGAL.
-	Removed      bool `protobuf:"varint,14,opt,name=removed,proto3" json:"removed,omitempty"`                               // Whether a moderator has already removed the content.
-	Forwarded    bool `protobuf:"varint,15,opt,name=forwarded,proto3" json:"forwarded,omitempty"`                           // A forwarded message is not copied, and is shown only until it is deleted.
-	// `lent` and `cover_by` are internal, and are never sent to clients.
-	Lent          []uint64 `protobuf:"fixed64,16,rep,packed,name=lent,proto3" json:"lent,omitempty"`              // Keyed hashes of the refs in a forwarded message.
-	CoverBy       uint32   `protobuf:"varint,17,opt,name=cover_by,json=coverBy,proto3" json:"cover_by,omitempty"` // For a reported tribe, the member number of the cover's uploader.
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *ReportCase) Reset() {
-	*x = ReportCase{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[95]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *ReportCase) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*ReportCase) ProtoMessage() {}
-
-func (x *ReportCase) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[95]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use ReportCase.ProtoReflect.Descriptor instead.
-func (*ReportCase) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{95}
-}
-
-func (x *ReportCase) GetKind() ReportCase_Kind {
-	if x != nil {
-		return x.Kind
-	}
-	return ReportCase_KIND_UNSPECIFIED
-}
-
-func (x *ReportCase) GetPlaceId() uint64 {
-	if x != nil {
-		return x.PlaceId
-	}
-	return 0
-}
-
-func (x *ReportCase) GetSeq() uint64 {
-	if x != nil {
-		return x.Seq
-	}
-	return 0
-}
-
-func (x *ReportCase) GetPost() uint64 {
-	if x != nil {
-		return x.Post
-	}
-	return 0
-}
-
-func (x *ReportCase) GetAccused() string {
-	if x != nil {
-		return x.Accused
-	}
-	return ""
-}
-
-func (x *ReportCase) GetAt() int64 {
-	if x != nil {
-		return x.At
-	}
-	return 0
-}
-
-func (x *ReportCase) GetReporters() uint32 {
-	if x != nil {
-		return x.Reporters
-	}
-	return 0
-}
-
-func (x *ReportCase) GetRefs() []string {
-	if x != nil {
-		return x.Refs
-	}
-	return nil
-}
-
-func (x *ReportCase) GetEditedAt() int64 {
-	if x != nil {
-		return x.EditedAt
-	}
-	return 0
-}
-
-func (x *ReportCase) GetItemId() uint64 {
-	if x != nil {
-		return x.ItemId
-	}
-	return 0
-}
-
-func (x *ReportCase) GetForOperator() bool {
-	if x != nil {
-		return x.ForOperator
-	}
-	return false
-}
-
-func (x *ReportCase) GetOnlyOperator() bool {
-	if x != nil {
-		return x.OnlyOperator
-	}
-	return false
-}
-
-func (x *ReportCase) GetSevere() bool {
-	if x != nil {
-		return x.Severe
-	}
-	return false
-}
-
-func (x *ReportCase) GetRemoved() bool {
-	if x != nil {
-		return x.Removed
-	}
-	return false
-}
-
-func (x *ReportCase) GetForwarded() bool {
-	if x != nil {
-		return x.Forwarded
-	}
-	return false
-}
-
-func (x *ReportCase) GetLent() []uint64 {
-	if x != nil {
-		return x.Lent
-	}
-	return nil
-}
-
-func (x *ReportCase) GetCoverBy() uint32 {
-	if x != nil {
-		return x.CoverBy
-	}
-	return 0
-}
-
-// An OperatorCase is an entry in the operator's queue of cases. It contains no user IDs.
-type OperatorCase struct {
-	state          protoimpl.MessageState `protogen:"open.v1"`
-	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // The ID of the tribe or page.
-	CaseId         uint64                 `protobuf:"varint,2,opt,name=case_id,json=caseId,proto3" json:"case_id,omitempty"`
-	Kind           ReportCase_Kind        `protobuf:"varint,3,opt,name=kind,proto3,enum=kith.v1.ReportCase_Kind" json:"kind,omitempty"`
-	At             int64                  `protobuf:"varint,4,opt,name=at,proto3" json:"at,omitempty"`         // The time of the first report, in Unix milliseconds.
-	Severe         bool                   `protobuf:"varint,5,opt,name=severe,proto3" json:"severe,omitempty"` // See ReportCase.severe.
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
-}
-
-func (x *OperatorCase) Reset() {
-	*x = OperatorCase{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[96]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *OperatorCase) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*OperatorCase) ProtoMessage() {}
-
-func (x *OperatorCase) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[96]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use OperatorCase.ProtoReflect.Descriptor instead.
-func (*OperatorCase) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{96}
-}
-
-func (x *OperatorCase) GetConversationId() uint64 {
-	if x != nil {
-		return x.ConversationId
-	}
-	return 0
-}
-
-func (x *OperatorCase) GetCaseId() uint64 {
-	if x != nil {
-		return x.CaseId
-	}
-	return 0
-}
-
-func (x *OperatorCase) GetKind() ReportCase_Kind {
-	if x != nil {
-		return x.Kind
-	}
-	return ReportCase_KIND_UNSPECIFIED
-}
-
-func (x *OperatorCase) GetAt() int64 {
-	if x != nil {
-		return x.At
-	}
-	return 0
-}
-
-func (x *OperatorCase) GetSevere() bool {
-	if x != nil {
-		return x.Severe
-	}
-	return false
-}
-
-// OperatorCases counts the cases in the operator's queue.
-type OperatorCases struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Severe        uint32                 `protobuf:"varint,1,opt,name=severe,proto3" json:"severe,omitempty"`
-	Others        uint32                 `protobuf:"varint,2,opt,name=others,proto3" json:"others,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *OperatorCases) Reset() {
-	*x = OperatorCases{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[97]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *OperatorCases) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*OperatorCases) ProtoMessage() {}
-
-func (x *OperatorCases) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[97]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use OperatorCases.ProtoReflect.Descriptor instead.
-func (*OperatorCases) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{97}
-}
-
-func (x *OperatorCases) GetSevere() uint32 {
-	if x != nil {
-		return x.Severe
-	}
-	return 0
-}
-
-func (x *OperatorCases) GetOthers() uint32 {
-	if x != nil {
-		return x.Others
-	}
-	return 0
-}
-
-// A CaseCopy is a snapshot of reported content, taken at the first report.
-type CaseCopy struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Content       *Content               `protobuf:"bytes,1,opt,name=content,proto3" json:"content,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *CaseCopy) Reset() {
-	*x = CaseCopy{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[98]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *CaseCopy) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*CaseCopy) ProtoMessage() {}
-
-func (x *CaseCopy) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[98]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use CaseCopy.ProtoReflect.Descriptor instead.
-func (*CaseCopy) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{98}
-}
-
-func (x *CaseCopy) GetContent() *Content {
-	if x != nil {
-		return x.Content
-	}
-	return nil
-}
-
-// A CaseReport is one user's report in an open case.
-type CaseReport struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Reason        CaseReport_Reason      `protobuf:"varint,1,opt,name=reason,proto3,enum=kith.v1.CaseReport_Reason" json:"reason,omitempty"`
-	Text          string                 `protobuf:"bytes,2,opt,name=text,proto3" json:"text,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *CaseReport) Reset() {
-	*x = CaseReport{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[99]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *CaseReport) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*CaseReport) ProtoMessage() {}
-
-func (x *CaseReport) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[99]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use CaseReport.ProtoReflect.Descriptor instead.
-func (*CaseReport) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{99}
-}
-
-func (x *CaseReport) GetReason() CaseReport_Reason {
-	if x != nil {
-		return x.Reason
-	}
-	return CaseReport_REASON_UNSPECIFIED
-}
-
-func (x *CaseReport) GetText() string {
-	if x != nil {
-		return x.Text
-	}
-	return ""
-}
-
-// A SentReport records a report that the user sent. Its key is a keyed hash of the reported item.
-type SentReport struct {
-	state          protoimpl.MessageState `protogen:"open.v1"`
-	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // The ID of the tribe or page.
-	At             int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"`                                               // Unix milliseconds.
-	Reason         CaseReport_Reason      `protobuf:"varint,3,opt,name=reason,proto3,enum=kith.v1.CaseReport_Reason" json:"reason,omitempty"`
-	Text           string                 `protobuf:"bytes,4,opt,name=text,proto3" json:"text,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
-}
-
-func (x *SentReport) Reset() {
-	*x = SentReport{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[100]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *SentReport) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*SentReport) ProtoMessage() {}
-
-func (x *SentReport) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[100]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use SentReport.ProtoReflect.Descriptor instead.
-func (*SentReport) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{100}
-}
-
-func (x *SentReport) GetConversationId() uint64 {
-	if x != nil {
-		return x.ConversationId
-	}
-	return 0
-}
-
-func (x *SentReport) GetAt() int64 {
-	if x != nil {
-		return x.At
-	}
-	return 0
-}
-
-func (x *SentReport) GetReason() CaseReport_Reason {
-	if x != nil {
-		return x.Reason
-	}
-	return CaseReport_REASON_UNSPECIFIED
-}
-
-func (x *SentReport) GetText() string {
-	if x != nil {
-		return x.Text
-	}
-	return ""
-}
-
-// ReportQuota stores the state of the user's daily report quota. See user.DailyQuota.
-type ReportQuota struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	CountsUntil   int64                  `protobuf:"varint,1,opt,name=counts_until,json=countsUntil,proto3" json:"counts_until,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *ReportQuota) Reset() {
-	*x = ReportQuota{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[101]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *ReportQuota) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*ReportQuota) ProtoMessage() {}
-
-func (x *ReportQuota) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[101]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use ReportQuota.ProtoReflect.Descriptor instead.
-func (*ReportQuota) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{101}
-}
-
-func (x *ReportQuota) GetCountsUntil() int64 {
-	if x != nil {
-		return x.CountsUntil
-	}
-	return 0
-}
-
-// A RemovalNotice informs a user that a moderator removed their content.
-type RemovalNotice struct {
-	state          protoimpl.MessageState `protogen:"open.v1"`
-	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // The ID of the tribe or page.
-	Kind           ReportCase_Kind        `protobuf:"varint,2,opt,name=kind,proto3,enum=kith.v1.ReportCase_Kind" json:"kind,omitempty"`
-	PlaceId        uint64                 `protobuf:"varint,3,opt,name=place_id,json=placeId,proto3" json:"place_id,omitempty"`
-	Seq            uint64                 `protobuf:"varint,4,opt,name=seq,proto3" json:"seq,omitempty"`
-	Reason         string                 `protobuf:"bytes,5,opt,name=reason,proto3" json:"reason,omitempty"` // The moderator's reason. May be empty.
-	At             int64                  `protobuf:"varint,6,opt,name=at,proto3" json:"at,omitempty"`        // Unix milliseconds.
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
-}
-
-func (x *RemovalNotice) Reset() {
-	*x = RemovalNotice{}
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[102]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *RemovalNotice) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*RemovalNotice) ProtoMessage() {}
-
-func (x *RemovalNotice) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[102]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use RemovalNotice.ProtoReflect.Descriptor instead.
-func (*RemovalNotice) Descriptor() ([]byte, []int) {
-	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{102}
-}
-
-func (x *RemovalNotice) GetConversationId() uint64 {
-	if x != nil {
-		return x.ConversationId
-	}
-	return 0
-}
-
-func (x *RemovalNotice) GetKind() ReportCase_Kind {
-	if x != nil {
-		return x.Kind
-	}
-	return ReportCase_KIND_UNSPECIFIED
-}
-
-func (x *RemovalNotice) GetPlaceId() uint64 {
-	if x != nil {
-		return x.PlaceId
-	}
-	return 0
-}
-
-func (x *RemovalNotice) GetSeq() uint64 {
-	if x != nil {
-		return x.Seq
-	}
-	return 0
-}
-
-func (x *RemovalNotice) GetReason() string {
-	if x != nil {
-		return x.Reason
-	}
-	return ""
-}
-
-func (x *RemovalNotice) GetAt() int64 {
-	if x != nil {
-		return x.At
 	}
 	return 0
 }
@@ -6067,82 +3899,7 @@ const file_actors_feature_tribes_tribes_proto_rawDesc = "" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03ref\x18\x02 \x01(\tR\x03ref\"-\n" +
 	"\x19MayFetchTribeFileResponse\x12\x10\n" +
-	"\x03yes\x18\x01 \x01(\bR\x03yes\"\x88\x02\n" +
-	"\x11SendReportRequest\x12'\n" +
-	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
-	"\n" +
-	"request_id\x18\x02 \x01(\tR\trequestId\x12\x19\n" +
-	"\bplace_id\x18\x03 \x01(\x04R\aplaceId\x12\x10\n" +
-	"\x03seq\x18\x04 \x01(\x04R\x03seq\x12\x17\n" +
-	"\auser_id\x18\x05 \x01(\tR\x06userId\x122\n" +
-	"\x06reason\x18\x06 \x01(\x0e2\x1a.kith.v1.CaseReport.ReasonR\x06reason\x12\x18\n" +
-	"\x04text\x18\a \x01(\tB\x04\xb8\xb5\x18\x05R\x04text\x12\x17\n" +
-	"\aitem_id\x18\b \x01(\x04R\x06itemId\"\x14\n" +
-	"\x12SendReportResponse\"\x84\x01\n" +
-	"\x12ListReportsRequest\x12'\n" +
-	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x16\n" +
-	"\x06cursor\x18\x02 \x01(\tR\x06cursor\x12\x14\n" +
-	"\x05limit\x18\x03 \x01(\rR\x05limit\x12\x17\n" +
-	"\acase_id\x18\x04 \x01(\x04R\x06caseId\"p\n" +
-	"\x13ListReportsResponse\x12-\n" +
-	"\x05cases\x18\x01 \x03(\v2\x17.kith.v1.ReportCaseItemR\x05cases\x12\x16\n" +
-	"\x06cursor\x18\x02 \x01(\tR\x06cursor\x12\x12\n" +
-	"\x04open\x18\x03 \x01(\rR\x04open\"\xa6\x01\n" +
-	"\x0eReportCaseItem\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\x04R\x02id\x12)\n" +
-	"\x05about\x18\x02 \x01(\v2\x13.kith.v1.ReportCaseR\x05about\x12*\n" +
-	"\acontent\x18\x03 \x01(\v2\x10.kith.v1.ContentR\acontent\x12-\n" +
-	"\areports\x18\x04 \x03(\v2\x13.kith.v1.CaseReportR\areports\"\xc8\x01\n" +
-	"\x13DecideReportRequest\x12'\n" +
-	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
-	"\n" +
-	"request_id\x18\x02 \x01(\tR\trequestId\x12\x17\n" +
-	"\acase_id\x18\x03 \x01(\x04R\x06caseId\x12\x16\n" +
-	"\x06remove\x18\x04 \x01(\bR\x06remove\x12\x1c\n" +
-	"\x06reason\x18\x05 \x01(\tB\x04\xb8\xb5\x18\x05R\x06reason\x12\x1a\n" +
-	"\bescalate\x18\x06 \x01(\bR\bescalate\"\x16\n" +
-	"\x14DecideReportResponse\"E\n" +
-	"\x15WaitingReportsRequest\x12\x16\n" +
-	"\x06cursor\x18\x01 \x01(\tR\x06cursor\x12\x14\n" +
-	"\x05limit\x18\x02 \x01(\rR\x05limit\"\x87\x01\n" +
-	"\x16WaitingReportsResponse\x12+\n" +
-	"\x05cases\x18\x01 \x03(\v2\x15.kith.v1.OperatorCaseR\x05cases\x12\x16\n" +
-	"\x06cursor\x18\x02 \x01(\tR\x06cursor\x12(\n" +
-	"\x03all\x18\x03 \x01(\v2\x16.kith.v1.OperatorCasesR\x03all\"[\n" +
-	"\x18UpdateReportQueueRequest\x12'\n" +
-	"\x03row\x18\x01 \x01(\v2\x15.kith.v1.OperatorCaseR\x03row\x12\x16\n" +
-	"\x06closed\x18\x02 \x01(\bR\x06closed\"\x1b\n" +
-	"\x19UpdateReportQueueResponse\"\x17\n" +
-	"\x15RemovalNoticesRequest\"J\n" +
-	"\x16RemovalNoticesResponse\x120\n" +
-	"\anotices\x18\x01 \x03(\v2\x16.kith.v1.RemovalNoticeR\anotices\"\x85\x01\n" +
-	"\x14QuoteReportedRequest\x12'\n" +
-	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
-	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x19\n" +
-	"\btribe_id\x18\x03 \x01(\x04R\atribeId\x12\x17\n" +
-	"\aof_case\x18\x04 \x01(\bR\x06ofCase\"n\n" +
-	"\x15QuoteReportedResponse\x12)\n" +
-	"\x05about\x18\x01 \x01(\v2\x13.kith.v1.ReportCaseR\x05about\x12*\n" +
-	"\acontent\x18\x02 \x01(\v2\x10.kith.v1.ContentR\acontent\".\n" +
-	"\x14MaySendReportRequest\x12\x16\n" +
-	"\x06object\x18\x01 \x01(\x04R\x06object\"L\n" +
-	"\x15MaySendReportResponse\x12\x1a\n" +
-	"\brepeated\x18\x01 \x01(\bR\brepeated\x12\x17\n" +
-	"\aused_up\x18\x02 \x01(\bR\x06usedUp\"X\n" +
-	"\x11ReportSentRequest\x12\x16\n" +
-	"\x06object\x18\x01 \x01(\x04R\x06object\x12+\n" +
-	"\x06report\x18\x02 \x01(\v2\x13.kith.v1.SentReportR\x06report\"\x14\n" +
-	"\x12ReportSentResponse\"B\n" +
-	"\x15RemoveReportedRequest\x12\x10\n" +
-	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x17\n" +
-	"\aitem_id\x18\x02 \x01(\x04R\x06itemId\"\x18\n" +
-	"\x16RemoveReportedResponse\"F\n" +
-	"\x14NotifyRemovalRequest\x12.\n" +
-	"\x06notice\x18\x01 \x01(\v2\x16.kith.v1.RemovalNoticeR\x06notice\"\x17\n" +
-	"\x15NotifyRemovalResponse\".\n" +
-	"\x13ExpireReportRequest\x12\x17\n" +
-	"\acase_id\x18\x01 \x01(\x04R\x06caseId\"\x16\n" +
-	"\x14ExpireReportResponse\"1\n" +
+	"\x03yes\x18\x01 \x01(\bR\x03yes\"1\n" +
 	"\fTribeFounded\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name:\r\x92\xb5\x18\t\b\xe0\x04\x10\x02\x18\x01 \x01\"\x1d\n" +
 	"\fTribeChanged:\r\x92\xb5\x18\t\b\xe1\x04\x10\x02\x18\x01 \x01\"9\n" +
@@ -6150,12 +3907,7 @@ const file_actors_feature_tribes_tribes_proto_rawDesc = "" +
 	"\aends_at\x18\x01 \x01(\x03R\x06endsAt:\r\x92\xb5\x18\t\b\xe2\x04\x10\x02\x18\x01 \x01\"\x1e\n" +
 	"\rTribeRestored:\r\x92\xb5\x18\t\b\xe3\x04\x10\x02\x18\x01 \x01\"!\n" +
 	"\x12TribeGroupsChanged:\v\x92\xb5\x18\a\b\xe4\x04\x10\x03\x18\x01\"\x1c\n" +
-	"\rGroupDetached:\v\x92\xb5\x18\a\b\xe5\x04\x10\x02\x18\x01\"\x1d\n" +
-	"\x0eReportsChanged:\v\x92\xb5\x18\a\b\xe6\x04\x10\x03\x18\x01\"M\n" +
-	"\x0eContentRemoved\x12.\n" +
-	"\x06notice\x18\x01 \x01(\v2\x16.kith.v1.RemovalNoticeR\x06notice:\v\x92\xb5\x18\a\b\xe7\x04\x10\x02\x18\x01\"O\n" +
-	"\x0fReportEscalated\x12-\n" +
-	"\x06report\x18\x01 \x01(\v2\x15.kith.v1.OperatorCaseR\x06report:\r\x92\xb5\x18\t\b\xa4\x06\x10\x02\x18\x01 \x01\"\xb8\x02\n" +
+	"\rGroupDetached:\v\x92\xb5\x18\a\b\xe5\x04\x10\x02\x18\x01\"\xb8\x02\n" +
 	"\x05Tribe\x12 \n" +
 	"\vdescription\x18\x01 \x01(\tR\vdescription\x12\x14\n" +
 	"\x05rules\x18\x02 \x01(\tR\x05rules\x12\x12\n" +
@@ -6167,10 +3919,9 @@ const file_actors_feature_tribes_tribes_proto_rawDesc = "" +
 	"\aclaimed\x18\b \x01(\tR\aclaimed\x12\x1b\n" +
 	"\tname_lost\x18\t \x01(\bR\bnameLost\x12\x17\n" +
 	"\aends_at\x18\n" +
-	" \x01(\x03R\x06endsAt:\"\x9a\xb5\x18\x1e\b\xe8\x02\x1a\x13to describe a tribe0\x03@\x01X\x01\"\x88\x01\n" +
+	" \x01(\x03R\x06endsAt:\"\x9a\xb5\x18\x1e\b\xe8\x02\x1a\x13to describe a tribe0\x03@\x01X\x01\"^\n" +
 	"\vTribeCounts\x12\x16\n" +
-	"\x06record\x18\x01 \x01(\x04R\x06record\x12\x17\n" +
-	"\acase_id\x18\x02 \x01(\x04R\x06caseId:H\x9a\xb5\x18D\b\xe9\x02\x1a9to number a tribe’s membership records and report cases0\x03@\x01X\x01\"e\n" +
+	"\x06record\x18\x01 \x01(\x04R\x06record:7\x9a\xb5\x183\b\xe9\x02\x1a(to number a tribe’s membership records0\x03@\x01X\x01\"e\n" +
 	"\tTribeName\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId:/\x9a\xb5\x18+\b\xea\x02\x1a to prevent lookalike tribe names0\x03@\x01X\x01\"o\n" +
 	"\bOwnTribe\x12\x14\n" +
@@ -6197,85 +3948,7 @@ const file_actors_feature_tribes_tribes_proto_rawDesc = "" +
 	"TribeGroup\x12\x0e\n" +
 	"\x02by\x18\x01 \x01(\rR\x02by:[\x9a\xb5\x18W\b\xee\x02\x1aIto list a tribe’s groups and update them when a member leaves the tribe0\x03@\x01J\x01\x04X\x01\"s\n" +
 	"\x0fTribeLeaveCount\x12\x14\n" +
-	"\x05count\x18\x01 \x01(\x04R\x05count:J\x9a\xb5\x18F\b\xef\x02\x1a;to stop users who just left a tribe from joining its groups0\x03@\x01X\x01\"\x8e\x05\n" +
-	"\n" +
-	"ReportCase\x12,\n" +
-	"\x04kind\x18\x01 \x01(\x0e2\x18.kith.v1.ReportCase.KindR\x04kind\x12\x19\n" +
-	"\bplace_id\x18\x02 \x01(\x04R\aplaceId\x12\x10\n" +
-	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x12\n" +
-	"\x04post\x18\x04 \x01(\x04R\x04post\x12\x18\n" +
-	"\aaccused\x18\x05 \x01(\tR\aaccused\x12\x0e\n" +
-	"\x02at\x18\x06 \x01(\x03R\x02at\x12\x1c\n" +
-	"\treporters\x18\a \x01(\rR\treporters\x12\x12\n" +
-	"\x04refs\x18\b \x03(\tR\x04refs\x12\x1b\n" +
-	"\tedited_at\x18\t \x01(\x03R\beditedAt\x12\x17\n" +
-	"\aitem_id\x18\n" +
-	" \x01(\x04R\x06itemId\x12!\n" +
-	"\ffor_operator\x18\v \x01(\bR\vforOperator\x12#\n" +
-	"\ronly_operator\x18\f \x01(\bR\fonlyOperator\x12\x16\n" +
-	"\x06severe\x18\r \x01(\bR\x06severe\x12\x18\n" +
-	"\aremoved\x18\x0e \x01(\bR\aremoved\x12\x1c\n" +
-	"\tforwarded\x18\x0f \x01(\bR\tforwarded\x12\x12\n" +
-	"\x04lent\x18\x10 \x03(\x06R\x04lent\x12\x19\n" +
-	"\bcover_by\x18\x11 \x01(\rR\acoverBy\"q\n" +
-	"\x04Kind\x12\x14\n" +
-	"\x10KIND_UNSPECIFIED\x10\x00\x12\b\n" +
-	"\x04POST\x10\x01\x12\v\n" +
-	"\aCOMMENT\x10\x02\x12\v\n" +
-	"\aMESSAGE\x10\x03\x12\n" +
-	"\n" +
-	"\x06PERSON\x10\x04\x12\x0e\n" +
-	"\n" +
-	"ALBUM_ITEM\x10\x05\x12\t\n" +
-	"\x05TRIBE\x10\x06\x12\b\n" +
-	"\x04PAGE\x10\a:E\x9a\xb5\x18A\b\xf0\x02\x1a&to let tribe moderators review reports0\x01@\x01J\x01\x06R\x02idX\x01j\aaccused\"\x80\x02\n" +
-	"\fOperatorCase\x12'\n" +
-	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x17\n" +
-	"\acase_id\x18\x02 \x01(\x04R\x06caseId\x12,\n" +
-	"\x04kind\x18\x03 \x01(\x0e2\x18.kith.v1.ReportCase.KindR\x04kind\x12\x0e\n" +
-	"\x02at\x18\x04 \x01(\x03R\x02at\x12\x16\n" +
-	"\x06severe\x18\x05 \x01(\bR\x06severe:X\x9a\xb5\x18T\b\x9c\x04\x1a,to show the operator reports awaiting review0\x03@\x01J\x03\a\x06\x06R\x04rankR\x02idR\fconversationX\x01\"|\n" +
-	"\rOperatorCases\x12\x16\n" +
-	"\x06severe\x18\x01 \x01(\rR\x06severe\x12\x16\n" +
-	"\x06others\x18\x02 \x01(\rR\x06others:;\x9a\xb5\x187\b\x9d\x04\x1a,to show the operator reports awaiting review0\x03@\x01X\x01\"\xb9\x01\n" +
-	"\bCaseCopy\x12*\n" +
-	"\acontent\x18\x01 \x01(\v2\x10.kith.v1.ContentR\acontent:\x80\x01\x9a\xb5\x18|\b\xf1\x02\x1ajto show moderators reported content for as long as its case exists, even if the author edits or deletes it0\x03@\x01J\x01\x06R\x02idX\x01\"\xc0\x02\n" +
-	"\n" +
-	"CaseReport\x122\n" +
-	"\x06reason\x18\x01 \x01(\x0e2\x1a.kith.v1.CaseReport.ReasonR\x06reason\x12\x12\n" +
-	"\x04text\x18\x02 \x01(\tR\x04text\"\xa0\x01\n" +
-	"\x06Reason\x12\x16\n" +
-	"\x12REASON_UNSPECIFIED\x10\x00\x12\b\n" +
-	"\x04SPAM\x10\x01\x12\x0e\n" +
-	"\n" +
-	"HARASSMENT\x10\x02\x12\b\n" +
-	"\x04HATE\x10\x03\x12\f\n" +
-	"\bVIOLENCE\x10\x04\x12\n" +
-	"\n" +
-	"\x06SEXUAL\x10\x05\x12\x10\n" +
-	"\fCHILD_SAFETY\x10\x06\x12\v\n" +
-	"\aILLEGAL\x10\a\x12\v\n" +
-	"\aPRIVACY\x10\b\x12\t\n" +
-	"\x05RULES\x10\t\x12\t\n" +
-	"\x05OTHER\x10\n" +
-	":G\x9a\xb5\x18C\b\xf2\x02\x1a*to show moderators the reason for a report0\x01@\x01J\x02\x06\x03R\x02idR\x04userX\x01\"\xe9\x01\n" +
-	"\n" +
-	"SentReport\x12'\n" +
-	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x0e\n" +
-	"\x02at\x18\x02 \x01(\x03R\x02at\x122\n" +
-	"\x06reason\x18\x03 \x01(\x0e2\x1a.kith.v1.CaseReport.ReasonR\x06reason\x12\x12\n" +
-	"\x04text\x18\x04 \x01(\tR\x04text:Z\x9a\xb5\x18V\b\xf3\x02\x1a'to count each of your reports only once*\areports0\x01@\x01J\x01\x06R\x06objectX\x01b\n" +
-	"report_ttlr\x02at\"e\n" +
-	"\vReportQuota\x12!\n" +
-	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil:3\x9a\xb5\x18/\b\xf4\x02\x1a$to limit how many reports you submit0\x01@\x01X\x01\"\x97\x02\n" +
-	"\rRemovalNotice\x12'\n" +
-	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12,\n" +
-	"\x04kind\x18\x02 \x01(\x0e2\x18.kith.v1.ReportCase.KindR\x04kind\x12\x19\n" +
-	"\bplace_id\x18\x03 \x01(\x04R\aplaceId\x12\x10\n" +
-	"\x03seq\x18\x04 \x01(\x04R\x03seq\x12\x16\n" +
-	"\x06reason\x18\x05 \x01(\tR\x06reason\x12\x0e\n" +
-	"\x02at\x18\x06 \x01(\x03R\x02at:Z\x9a\xb5\x18V\b\xf5\x02\x1a'to explain why your content was removed*\areports0\x01@\x01J\x01\x06R\x06noticeX\x01b\n" +
-	"report_ttlr\x02at2\xd2\x13\n" +
+	"\x05count\x18\x01 \x01(\x04R\x05count:J\x9a\xb5\x18F\b\xef\x02\x1a;to stop users who just left a tribe from joining its groups0\x03@\x01X\x012\xd2\x13\n" +
 	"\x06Tribes\x12R\n" +
 	"\x06Create\x12\x1b.kith.v1.CreateTribeRequest\x1a\x1c.kith.v1.CreateTribeResponse\"\r\x8a\xb5\x18\t\b\x02\x18\x01@\x01\x98\x02\x01\x12Z\n" +
 	"\x03Get\x12\x18.kith.v1.GetTribeRequest\x1a\x19.kith.v1.GetTribeResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12L\n" +
@@ -6303,22 +3976,7 @@ const file_actors_feature_tribes_tribes_proto_rawDesc = "" +
 	"\tGraceEnds\x12\x1e.kith.v1.TribeGraceEndsRequest\x1a\x1f.kith.v1.TribeGraceEndsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12b\n" +
 	"\x0fNotifyDissolved\x12\x1f.kith.v1.NotifyDissolvedRequest\x1a .kith.v1.NotifyDissolvedResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12f\n" +
 	"\rExpireRecords\x12\".kith.v1.ExpireTribeRecordsRequest\x1a#.kith.v1.ExpireTribeRecordsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12u\n" +
-	"\fMayFetchFile\x12!.kith.v1.MayFetchTribeFileRequest\x1a\".kith.v1.MayFetchTribeFileResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x012\xdb\b\n" +
-	"\aReports\x12\\\n" +
-	"\x04Send\x12\x1a.kith.v1.SendReportRequest\x1a\x1b.kith.v1.SendReportResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12a\n" +
-	"\x04List\x12\x1b.kith.v1.ListReportsRequest\x1a\x1c.kith.v1.ListReportsResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12d\n" +
-	"\x06Decide\x12\x1c.kith.v1.DecideReportRequest\x1a\x1d.kith.v1.DecideReportResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x12[\n" +
-	"\aWaiting\x12\x1e.kith.v1.WaitingReportsRequest\x1a\x1f.kith.v1.WaitingReportsResponse\"\x0f\x8a\xb5\x18\b\b\x04(\x01@\x01p\x05\x90\x02\x01\x12W\n" +
-	"\aNotices\x12\x1e.kith.v1.RemovalNoticesRequest\x1a\x1f.kith.v1.RemovalNoticesResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12f\n" +
-	"\x05Quote\x12\x1d.kith.v1.QuoteReportedRequest\x1a\x1e.kith.v1.QuoteReportedResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12W\n" +
-	"\aMaySend\x12\x1d.kith.v1.MaySendReportRequest\x1a\x1e.kith.v1.MaySendReportResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12K\n" +
-	"\x04Sent\x12\x1a.kith.v1.ReportSentRequest\x1a\x1b.kith.v1.ReportSentResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12W\n" +
-	"\x06Remove\x12\x1e.kith.v1.RemoveReportedRequest\x1a\x1f.kith.v1.RemoveReportedResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12S\n" +
-	"\x06Notify\x12\x1d.kith.v1.NotifyRemovalRequest\x1a\x1e.kith.v1.NotifyRemovalResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12b\n" +
-	"\vUpdateQueue\x12!.kith.v1.UpdateReportQueueRequest\x1a\".kith.v1.UpdateReportQueueResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12S\n" +
-	"\x06Expire\x12\x1c.kith.v1.ExpireReportRequest\x1a\x1d.kith.v1.ExpireReportResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\fMayFetchFile\x12!.kith.v1.MayFetchTribeFileRequest\x1a\".kith.v1.MayFetchTribeFileResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_tribes_tribes_proto_rawDescOnce sync.Once
@@ -6332,251 +3990,167 @@ func file_actors_feature_tribes_tribes_proto_rawDescGZIP() []byte {
 	return file_actors_feature_tribes_tribes_proto_rawDescData
 }
 
-var file_actors_feature_tribes_tribes_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_actors_feature_tribes_tribes_proto_msgTypes = make([]protoimpl.MessageInfo, 103)
+var file_actors_feature_tribes_tribes_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
+var file_actors_feature_tribes_tribes_proto_msgTypes = make([]protoimpl.MessageInfo, 67)
 var file_actors_feature_tribes_tribes_proto_goTypes = []any{
 	(TribeRecord_What)(0),               // 0: kith.v1.TribeRecord.What
-	(ReportCase_Kind)(0),                // 1: kith.v1.ReportCase.Kind
-	(CaseReport_Reason)(0),              // 2: kith.v1.CaseReport.Reason
-	(*CreateTribeRequest)(nil),          // 3: kith.v1.CreateTribeRequest
-	(*CreateTribeResponse)(nil),         // 4: kith.v1.CreateTribeResponse
-	(*GetTribeRequest)(nil),             // 5: kith.v1.GetTribeRequest
-	(*GetTribeResponse)(nil),            // 6: kith.v1.GetTribeResponse
-	(*ListTribesRequest)(nil),           // 7: kith.v1.ListTribesRequest
-	(*ListTribesResponse)(nil),          // 8: kith.v1.ListTribesResponse
-	(*TribeCard)(nil),                   // 9: kith.v1.TribeCard
-	(*ChangeTribeRequest)(nil),          // 10: kith.v1.ChangeTribeRequest
-	(*TribeTags)(nil),                   // 11: kith.v1.TribeTags
-	(*ChangeTribeResponse)(nil),         // 12: kith.v1.ChangeTribeResponse
-	(*DissolveTribeRequest)(nil),        // 13: kith.v1.DissolveTribeRequest
-	(*DissolveTribeResponse)(nil),       // 14: kith.v1.DissolveTribeResponse
-	(*RestoreTribeRequest)(nil),         // 15: kith.v1.RestoreTribeRequest
-	(*RestoreTribeResponse)(nil),        // 16: kith.v1.RestoreTribeResponse
-	(*MembershipLogRequest)(nil),        // 17: kith.v1.MembershipLogRequest
-	(*MembershipLogResponse)(nil),       // 18: kith.v1.MembershipLogResponse
-	(*TribeRecordItem)(nil),             // 19: kith.v1.TribeRecordItem
-	(*CreateTribeGroupRequest)(nil),     // 20: kith.v1.CreateTribeGroupRequest
-	(*CreateTribeGroupResponse)(nil),    // 21: kith.v1.CreateTribeGroupResponse
-	(*TribeGroupsRequest)(nil),          // 22: kith.v1.TribeGroupsRequest
-	(*TribeGroupsResponse)(nil),         // 23: kith.v1.TribeGroupsResponse
-	(*TribeGroupCard)(nil),              // 24: kith.v1.TribeGroupCard
-	(*RemoveTribeGroupRequest)(nil),     // 25: kith.v1.RemoveTribeGroupRequest
-	(*RemoveTribeGroupResponse)(nil),    // 26: kith.v1.RemoveTribeGroupResponse
-	(*TribeMemberStatusRequest)(nil),    // 27: kith.v1.TribeMemberStatusRequest
-	(*TribeMemberStatusResponse)(nil),   // 28: kith.v1.TribeMemberStatusResponse
-	(*TribeAdmitsRequest)(nil),          // 29: kith.v1.TribeAdmitsRequest
-	(*TribeAdmitsResponse)(nil),         // 30: kith.v1.TribeAdmitsResponse
-	(*TribeGroupCardRequest)(nil),       // 31: kith.v1.TribeGroupCardRequest
-	(*AttachTribeGroupRequest)(nil),     // 32: kith.v1.AttachTribeGroupRequest
-	(*AttachTribeGroupResponse)(nil),    // 33: kith.v1.AttachTribeGroupResponse
-	(*ReviewTribeGroupRequest)(nil),     // 34: kith.v1.ReviewTribeGroupRequest
-	(*ReviewTribeGroupResponse)(nil),    // 35: kith.v1.ReviewTribeGroupResponse
-	(*DetachTribeGroupRequest)(nil),     // 36: kith.v1.DetachTribeGroupRequest
-	(*DetachTribeGroupResponse)(nil),    // 37: kith.v1.DetachTribeGroupResponse
-	(*SyncTribeMembershipRequest)(nil),  // 38: kith.v1.SyncTribeMembershipRequest
-	(*SyncTribeMembershipResponse)(nil), // 39: kith.v1.SyncTribeMembershipResponse
-	(*CheckTribeLimitsRequest)(nil),     // 40: kith.v1.CheckTribeLimitsRequest
-	(*CheckTribeLimitsResponse)(nil),    // 41: kith.v1.CheckTribeLimitsResponse
-	(*TribeNameHolderRequest)(nil),      // 42: kith.v1.TribeNameHolderRequest
-	(*TribeNameHolderResponse)(nil),     // 43: kith.v1.TribeNameHolderResponse
-	(*ClaimTribeNameRequest)(nil),       // 44: kith.v1.ClaimTribeNameRequest
-	(*ClaimTribeNameResponse)(nil),      // 45: kith.v1.ClaimTribeNameResponse
-	(*TribeNameLostRequest)(nil),        // 46: kith.v1.TribeNameLostRequest
-	(*TribeNameLostResponse)(nil),       // 47: kith.v1.TribeNameLostResponse
-	(*NotifyDissolvedRequest)(nil),      // 48: kith.v1.NotifyDissolvedRequest
-	(*NotifyDissolvedResponse)(nil),     // 49: kith.v1.NotifyDissolvedResponse
-	(*TribeGraceEndsRequest)(nil),       // 50: kith.v1.TribeGraceEndsRequest
-	(*TribeGraceEndsResponse)(nil),      // 51: kith.v1.TribeGraceEndsResponse
-	(*ExpireTribeRecordsRequest)(nil),   // 52: kith.v1.ExpireTribeRecordsRequest
-	(*ExpireTribeRecordsResponse)(nil),  // 53: kith.v1.ExpireTribeRecordsResponse
-	(*MayFetchTribeFileRequest)(nil),    // 54: kith.v1.MayFetchTribeFileRequest
-	(*MayFetchTribeFileResponse)(nil),   // 55: kith.v1.MayFetchTribeFileResponse
-	(*SendReportRequest)(nil),           // 56: kith.v1.SendReportRequest
-	(*SendReportResponse)(nil),          // 57: kith.v1.SendReportResponse
-	(*ListReportsRequest)(nil),          // 58: kith.v1.ListReportsRequest
-	(*ListReportsResponse)(nil),         // 59: kith.v1.ListReportsResponse
-	(*ReportCaseItem)(nil),              // 60: kith.v1.ReportCaseItem
-	(*DecideReportRequest)(nil),         // 61: kith.v1.DecideReportRequest
-	(*DecideReportResponse)(nil),        // 62: kith.v1.DecideReportResponse
-	(*WaitingReportsRequest)(nil),       // 63: kith.v1.WaitingReportsRequest
-	(*WaitingReportsResponse)(nil),      // 64: kith.v1.WaitingReportsResponse
-	(*UpdateReportQueueRequest)(nil),    // 65: kith.v1.UpdateReportQueueRequest
-	(*UpdateReportQueueResponse)(nil),   // 66: kith.v1.UpdateReportQueueResponse
-	(*RemovalNoticesRequest)(nil),       // 67: kith.v1.RemovalNoticesRequest
-	(*RemovalNoticesResponse)(nil),      // 68: kith.v1.RemovalNoticesResponse
-	(*QuoteReportedRequest)(nil),        // 69: kith.v1.QuoteReportedRequest
-	(*QuoteReportedResponse)(nil),       // 70: kith.v1.QuoteReportedResponse
-	(*MaySendReportRequest)(nil),        // 71: kith.v1.MaySendReportRequest
-	(*MaySendReportResponse)(nil),       // 72: kith.v1.MaySendReportResponse
-	(*ReportSentRequest)(nil),           // 73: kith.v1.ReportSentRequest
-	(*ReportSentResponse)(nil),          // 74: kith.v1.ReportSentResponse
-	(*RemoveReportedRequest)(nil),       // 75: kith.v1.RemoveReportedRequest
-	(*RemoveReportedResponse)(nil),      // 76: kith.v1.RemoveReportedResponse
-	(*NotifyRemovalRequest)(nil),        // 77: kith.v1.NotifyRemovalRequest
-	(*NotifyRemovalResponse)(nil),       // 78: kith.v1.NotifyRemovalResponse
-	(*ExpireReportRequest)(nil),         // 79: kith.v1.ExpireReportRequest
-	(*ExpireReportResponse)(nil),        // 80: kith.v1.ExpireReportResponse
-	(*TribeFounded)(nil),                // 81: kith.v1.TribeFounded
-	(*TribeChanged)(nil),                // 82: kith.v1.TribeChanged
-	(*TribeDissolving)(nil),             // 83: kith.v1.TribeDissolving
-	(*TribeRestored)(nil),               // 84: kith.v1.TribeRestored
-	(*TribeGroupsChanged)(nil),          // 85: kith.v1.TribeGroupsChanged
-	(*GroupDetached)(nil),               // 86: kith.v1.GroupDetached
-	(*ReportsChanged)(nil),              // 87: kith.v1.ReportsChanged
-	(*ContentRemoved)(nil),              // 88: kith.v1.ContentRemoved
-	(*ReportEscalated)(nil),             // 89: kith.v1.ReportEscalated
-	(*Tribe)(nil),                       // 90: kith.v1.Tribe
-	(*TribeCounts)(nil),                 // 91: kith.v1.TribeCounts
-	(*TribeName)(nil),                   // 92: kith.v1.TribeName
-	(*OwnTribe)(nil),                    // 93: kith.v1.OwnTribe
-	(*TribeRecord)(nil),                 // 94: kith.v1.TribeRecord
-	(*TribeRecordPlace)(nil),            // 95: kith.v1.TribeRecordPlace
-	(*TribeGroup)(nil),                  // 96: kith.v1.TribeGroup
-	(*TribeLeaveCount)(nil),             // 97: kith.v1.TribeLeaveCount
-	(*ReportCase)(nil),                  // 98: kith.v1.ReportCase
-	(*OperatorCase)(nil),                // 99: kith.v1.OperatorCase
-	(*OperatorCases)(nil),               // 100: kith.v1.OperatorCases
-	(*CaseCopy)(nil),                    // 101: kith.v1.CaseCopy
-	(*CaseReport)(nil),                  // 102: kith.v1.CaseReport
-	(*SentReport)(nil),                  // 103: kith.v1.SentReport
-	(*ReportQuota)(nil),                 // 104: kith.v1.ReportQuota
-	(*RemovalNotice)(nil),               // 105: kith.v1.RemovalNotice
-	(Conversation_Visibility)(0),        // 106: kith.v1.Conversation.Visibility
-	(JoinRule)(0),                       // 107: kith.v1.JoinRule
-	(*Permissions)(nil),                 // 108: kith.v1.Permissions
-	(*Image)(nil),                       // 109: kith.v1.Image
-	(Role)(0),                           // 110: kith.v1.Role
-	(Right_Kind)(0),                     // 111: kith.v1.Right.Kind
-	(*Content)(nil),                     // 112: kith.v1.Content
+	(*CreateTribeRequest)(nil),          // 1: kith.v1.CreateTribeRequest
+	(*CreateTribeResponse)(nil),         // 2: kith.v1.CreateTribeResponse
+	(*GetTribeRequest)(nil),             // 3: kith.v1.GetTribeRequest
+	(*GetTribeResponse)(nil),            // 4: kith.v1.GetTribeResponse
+	(*ListTribesRequest)(nil),           // 5: kith.v1.ListTribesRequest
+	(*ListTribesResponse)(nil),          // 6: kith.v1.ListTribesResponse
+	(*TribeCard)(nil),                   // 7: kith.v1.TribeCard
+	(*ChangeTribeRequest)(nil),          // 8: kith.v1.ChangeTribeRequest
+	(*TribeTags)(nil),                   // 9: kith.v1.TribeTags
+	(*ChangeTribeResponse)(nil),         // 10: kith.v1.ChangeTribeResponse
+	(*DissolveTribeRequest)(nil),        // 11: kith.v1.DissolveTribeRequest
+	(*DissolveTribeResponse)(nil),       // 12: kith.v1.DissolveTribeResponse
+	(*RestoreTribeRequest)(nil),         // 13: kith.v1.RestoreTribeRequest
+	(*RestoreTribeResponse)(nil),        // 14: kith.v1.RestoreTribeResponse
+	(*MembershipLogRequest)(nil),        // 15: kith.v1.MembershipLogRequest
+	(*MembershipLogResponse)(nil),       // 16: kith.v1.MembershipLogResponse
+	(*TribeRecordItem)(nil),             // 17: kith.v1.TribeRecordItem
+	(*CreateTribeGroupRequest)(nil),     // 18: kith.v1.CreateTribeGroupRequest
+	(*CreateTribeGroupResponse)(nil),    // 19: kith.v1.CreateTribeGroupResponse
+	(*TribeGroupsRequest)(nil),          // 20: kith.v1.TribeGroupsRequest
+	(*TribeGroupsResponse)(nil),         // 21: kith.v1.TribeGroupsResponse
+	(*TribeGroupCard)(nil),              // 22: kith.v1.TribeGroupCard
+	(*RemoveTribeGroupRequest)(nil),     // 23: kith.v1.RemoveTribeGroupRequest
+	(*RemoveTribeGroupResponse)(nil),    // 24: kith.v1.RemoveTribeGroupResponse
+	(*TribeMemberStatusRequest)(nil),    // 25: kith.v1.TribeMemberStatusRequest
+	(*TribeMemberStatusResponse)(nil),   // 26: kith.v1.TribeMemberStatusResponse
+	(*TribeAdmitsRequest)(nil),          // 27: kith.v1.TribeAdmitsRequest
+	(*TribeAdmitsResponse)(nil),         // 28: kith.v1.TribeAdmitsResponse
+	(*TribeGroupCardRequest)(nil),       // 29: kith.v1.TribeGroupCardRequest
+	(*AttachTribeGroupRequest)(nil),     // 30: kith.v1.AttachTribeGroupRequest
+	(*AttachTribeGroupResponse)(nil),    // 31: kith.v1.AttachTribeGroupResponse
+	(*ReviewTribeGroupRequest)(nil),     // 32: kith.v1.ReviewTribeGroupRequest
+	(*ReviewTribeGroupResponse)(nil),    // 33: kith.v1.ReviewTribeGroupResponse
+	(*DetachTribeGroupRequest)(nil),     // 34: kith.v1.DetachTribeGroupRequest
+	(*DetachTribeGroupResponse)(nil),    // 35: kith.v1.DetachTribeGroupResponse
+	(*SyncTribeMembershipRequest)(nil),  // 36: kith.v1.SyncTribeMembershipRequest
+	(*SyncTribeMembershipResponse)(nil), // 37: kith.v1.SyncTribeMembershipResponse
+	(*CheckTribeLimitsRequest)(nil),     // 38: kith.v1.CheckTribeLimitsRequest
+	(*CheckTribeLimitsResponse)(nil),    // 39: kith.v1.CheckTribeLimitsResponse
+	(*TribeNameHolderRequest)(nil),      // 40: kith.v1.TribeNameHolderRequest
+	(*TribeNameHolderResponse)(nil),     // 41: kith.v1.TribeNameHolderResponse
+	(*ClaimTribeNameRequest)(nil),       // 42: kith.v1.ClaimTribeNameRequest
+	(*ClaimTribeNameResponse)(nil),      // 43: kith.v1.ClaimTribeNameResponse
+	(*TribeNameLostRequest)(nil),        // 44: kith.v1.TribeNameLostRequest
+	(*TribeNameLostResponse)(nil),       // 45: kith.v1.TribeNameLostResponse
+	(*NotifyDissolvedRequest)(nil),      // 46: kith.v1.NotifyDissolvedRequest
+	(*NotifyDissolvedResponse)(nil),     // 47: kith.v1.NotifyDissolvedResponse
+	(*TribeGraceEndsRequest)(nil),       // 48: kith.v1.TribeGraceEndsRequest
+	(*TribeGraceEndsResponse)(nil),      // 49: kith.v1.TribeGraceEndsResponse
+	(*ExpireTribeRecordsRequest)(nil),   // 50: kith.v1.ExpireTribeRecordsRequest
+	(*ExpireTribeRecordsResponse)(nil),  // 51: kith.v1.ExpireTribeRecordsResponse
+	(*MayFetchTribeFileRequest)(nil),    // 52: kith.v1.MayFetchTribeFileRequest
+	(*MayFetchTribeFileResponse)(nil),   // 53: kith.v1.MayFetchTribeFileResponse
+	(*TribeFounded)(nil),                // 54: kith.v1.TribeFounded
+	(*TribeChanged)(nil),                // 55: kith.v1.TribeChanged
+	(*TribeDissolving)(nil),             // 56: kith.v1.TribeDissolving
+	(*TribeRestored)(nil),               // 57: kith.v1.TribeRestored
+	(*TribeGroupsChanged)(nil),          // 58: kith.v1.TribeGroupsChanged
+	(*GroupDetached)(nil),               // 59: kith.v1.GroupDetached
+	(*Tribe)(nil),                       // 60: kith.v1.Tribe
+	(*TribeCounts)(nil),                 // 61: kith.v1.TribeCounts
+	(*TribeName)(nil),                   // 62: kith.v1.TribeName
+	(*OwnTribe)(nil),                    // 63: kith.v1.OwnTribe
+	(*TribeRecord)(nil),                 // 64: kith.v1.TribeRecord
+	(*TribeRecordPlace)(nil),            // 65: kith.v1.TribeRecordPlace
+	(*TribeGroup)(nil),                  // 66: kith.v1.TribeGroup
+	(*TribeLeaveCount)(nil),             // 67: kith.v1.TribeLeaveCount
+	(Conversation_Visibility)(0),        // 68: kith.v1.Conversation.Visibility
+	(JoinRule)(0),                       // 69: kith.v1.JoinRule
+	(*Permissions)(nil),                 // 70: kith.v1.Permissions
+	(*Image)(nil),                       // 71: kith.v1.Image
+	(Role)(0),                           // 72: kith.v1.Role
+	(Right_Kind)(0),                     // 73: kith.v1.Right.Kind
 }
 var file_actors_feature_tribes_tribes_proto_depIdxs = []int32{
-	106, // 0: kith.v1.CreateTribeRequest.visibility:type_name -> kith.v1.Conversation.Visibility
-	107, // 1: kith.v1.CreateTribeRequest.join_rule:type_name -> kith.v1.JoinRule
-	108, // 2: kith.v1.CreateTribeRequest.permissions:type_name -> kith.v1.Permissions
-	109, // 3: kith.v1.GetTribeResponse.cover:type_name -> kith.v1.Image
-	106, // 4: kith.v1.GetTribeResponse.visibility:type_name -> kith.v1.Conversation.Visibility
-	107, // 5: kith.v1.GetTribeResponse.join_rule:type_name -> kith.v1.JoinRule
-	110, // 6: kith.v1.GetTribeResponse.role:type_name -> kith.v1.Role
-	111, // 7: kith.v1.GetTribeResponse.rights:type_name -> kith.v1.Right.Kind
-	108, // 8: kith.v1.GetTribeResponse.permissions:type_name -> kith.v1.Permissions
-	9,   // 9: kith.v1.ListTribesResponse.tribes:type_name -> kith.v1.TribeCard
-	109, // 10: kith.v1.TribeCard.cover:type_name -> kith.v1.Image
-	106, // 11: kith.v1.TribeCard.visibility:type_name -> kith.v1.Conversation.Visibility
-	110, // 12: kith.v1.TribeCard.role:type_name -> kith.v1.Role
-	11,  // 13: kith.v1.ChangeTribeRequest.tags:type_name -> kith.v1.TribeTags
-	106, // 14: kith.v1.ChangeTribeRequest.visibility:type_name -> kith.v1.Conversation.Visibility
-	107, // 15: kith.v1.ChangeTribeRequest.join_rule:type_name -> kith.v1.JoinRule
-	108, // 16: kith.v1.ChangeTribeRequest.permissions:type_name -> kith.v1.Permissions
-	19,  // 17: kith.v1.MembershipLogResponse.records:type_name -> kith.v1.TribeRecordItem
-	0,   // 18: kith.v1.TribeRecordItem.what:type_name -> kith.v1.TribeRecord.What
-	107, // 19: kith.v1.CreateTribeGroupRequest.join_rule:type_name -> kith.v1.JoinRule
-	24,  // 20: kith.v1.TribeGroupsResponse.groups:type_name -> kith.v1.TribeGroupCard
-	107, // 21: kith.v1.TribeGroupCard.join_rule:type_name -> kith.v1.JoinRule
-	110, // 22: kith.v1.TribeGroupCard.role:type_name -> kith.v1.Role
-	110, // 23: kith.v1.TribeMemberStatusResponse.role:type_name -> kith.v1.Role
-	111, // 24: kith.v1.TribeMemberStatusResponse.denied:type_name -> kith.v1.Right.Kind
-	2,   // 25: kith.v1.SendReportRequest.reason:type_name -> kith.v1.CaseReport.Reason
-	60,  // 26: kith.v1.ListReportsResponse.cases:type_name -> kith.v1.ReportCaseItem
-	98,  // 27: kith.v1.ReportCaseItem.about:type_name -> kith.v1.ReportCase
-	112, // 28: kith.v1.ReportCaseItem.content:type_name -> kith.v1.Content
-	102, // 29: kith.v1.ReportCaseItem.reports:type_name -> kith.v1.CaseReport
-	99,  // 30: kith.v1.WaitingReportsResponse.cases:type_name -> kith.v1.OperatorCase
-	100, // 31: kith.v1.WaitingReportsResponse.all:type_name -> kith.v1.OperatorCases
-	99,  // 32: kith.v1.UpdateReportQueueRequest.row:type_name -> kith.v1.OperatorCase
-	105, // 33: kith.v1.RemovalNoticesResponse.notices:type_name -> kith.v1.RemovalNotice
-	98,  // 34: kith.v1.QuoteReportedResponse.about:type_name -> kith.v1.ReportCase
-	112, // 35: kith.v1.QuoteReportedResponse.content:type_name -> kith.v1.Content
-	103, // 36: kith.v1.ReportSentRequest.report:type_name -> kith.v1.SentReport
-	105, // 37: kith.v1.NotifyRemovalRequest.notice:type_name -> kith.v1.RemovalNotice
-	105, // 38: kith.v1.ContentRemoved.notice:type_name -> kith.v1.RemovalNotice
-	99,  // 39: kith.v1.ReportEscalated.report:type_name -> kith.v1.OperatorCase
-	109, // 40: kith.v1.Tribe.cover:type_name -> kith.v1.Image
-	0,   // 41: kith.v1.TribeRecord.what:type_name -> kith.v1.TribeRecord.What
-	1,   // 42: kith.v1.ReportCase.kind:type_name -> kith.v1.ReportCase.Kind
-	1,   // 43: kith.v1.OperatorCase.kind:type_name -> kith.v1.ReportCase.Kind
-	112, // 44: kith.v1.CaseCopy.content:type_name -> kith.v1.Content
-	2,   // 45: kith.v1.CaseReport.reason:type_name -> kith.v1.CaseReport.Reason
-	2,   // 46: kith.v1.SentReport.reason:type_name -> kith.v1.CaseReport.Reason
-	1,   // 47: kith.v1.RemovalNotice.kind:type_name -> kith.v1.ReportCase.Kind
-	3,   // 48: kith.v1.Tribes.Create:input_type -> kith.v1.CreateTribeRequest
-	5,   // 49: kith.v1.Tribes.Get:input_type -> kith.v1.GetTribeRequest
-	7,   // 50: kith.v1.Tribes.List:input_type -> kith.v1.ListTribesRequest
-	10,  // 51: kith.v1.Tribes.Change:input_type -> kith.v1.ChangeTribeRequest
-	13,  // 52: kith.v1.Tribes.Dissolve:input_type -> kith.v1.DissolveTribeRequest
-	15,  // 53: kith.v1.Tribes.Restore:input_type -> kith.v1.RestoreTribeRequest
-	17,  // 54: kith.v1.Tribes.MembershipLog:input_type -> kith.v1.MembershipLogRequest
-	20,  // 55: kith.v1.Tribes.CreateGroup:input_type -> kith.v1.CreateTribeGroupRequest
-	22,  // 56: kith.v1.Tribes.Groups:input_type -> kith.v1.TribeGroupsRequest
-	25,  // 57: kith.v1.Tribes.RemoveGroup:input_type -> kith.v1.RemoveTribeGroupRequest
-	27,  // 58: kith.v1.Tribes.MemberStatus:input_type -> kith.v1.TribeMemberStatusRequest
-	29,  // 59: kith.v1.Tribes.Admits:input_type -> kith.v1.TribeAdmitsRequest
-	31,  // 60: kith.v1.Tribes.GroupCard:input_type -> kith.v1.TribeGroupCardRequest
-	32,  // 61: kith.v1.Tribes.AttachGroup:input_type -> kith.v1.AttachTribeGroupRequest
-	34,  // 62: kith.v1.Tribes.Review:input_type -> kith.v1.ReviewTribeGroupRequest
-	36,  // 63: kith.v1.Tribes.Detach:input_type -> kith.v1.DetachTribeGroupRequest
-	38,  // 64: kith.v1.Tribes.SyncMembership:input_type -> kith.v1.SyncTribeMembershipRequest
-	40,  // 65: kith.v1.Tribes.CheckLimits:input_type -> kith.v1.CheckTribeLimitsRequest
-	42,  // 66: kith.v1.Tribes.NameHolder:input_type -> kith.v1.TribeNameHolderRequest
-	44,  // 67: kith.v1.Tribes.ClaimName:input_type -> kith.v1.ClaimTribeNameRequest
-	46,  // 68: kith.v1.Tribes.NameLost:input_type -> kith.v1.TribeNameLostRequest
-	50,  // 69: kith.v1.Tribes.GraceEnds:input_type -> kith.v1.TribeGraceEndsRequest
-	48,  // 70: kith.v1.Tribes.NotifyDissolved:input_type -> kith.v1.NotifyDissolvedRequest
-	52,  // 71: kith.v1.Tribes.ExpireRecords:input_type -> kith.v1.ExpireTribeRecordsRequest
-	54,  // 72: kith.v1.Tribes.MayFetchFile:input_type -> kith.v1.MayFetchTribeFileRequest
-	56,  // 73: kith.v1.Reports.Send:input_type -> kith.v1.SendReportRequest
-	58,  // 74: kith.v1.Reports.List:input_type -> kith.v1.ListReportsRequest
-	61,  // 75: kith.v1.Reports.Decide:input_type -> kith.v1.DecideReportRequest
-	63,  // 76: kith.v1.Reports.Waiting:input_type -> kith.v1.WaitingReportsRequest
-	67,  // 77: kith.v1.Reports.Notices:input_type -> kith.v1.RemovalNoticesRequest
-	69,  // 78: kith.v1.Reports.Quote:input_type -> kith.v1.QuoteReportedRequest
-	71,  // 79: kith.v1.Reports.MaySend:input_type -> kith.v1.MaySendReportRequest
-	73,  // 80: kith.v1.Reports.Sent:input_type -> kith.v1.ReportSentRequest
-	75,  // 81: kith.v1.Reports.Remove:input_type -> kith.v1.RemoveReportedRequest
-	77,  // 82: kith.v1.Reports.Notify:input_type -> kith.v1.NotifyRemovalRequest
-	65,  // 83: kith.v1.Reports.UpdateQueue:input_type -> kith.v1.UpdateReportQueueRequest
-	79,  // 84: kith.v1.Reports.Expire:input_type -> kith.v1.ExpireReportRequest
-	4,   // 85: kith.v1.Tribes.Create:output_type -> kith.v1.CreateTribeResponse
-	6,   // 86: kith.v1.Tribes.Get:output_type -> kith.v1.GetTribeResponse
-	8,   // 87: kith.v1.Tribes.List:output_type -> kith.v1.ListTribesResponse
-	12,  // 88: kith.v1.Tribes.Change:output_type -> kith.v1.ChangeTribeResponse
-	14,  // 89: kith.v1.Tribes.Dissolve:output_type -> kith.v1.DissolveTribeResponse
-	16,  // 90: kith.v1.Tribes.Restore:output_type -> kith.v1.RestoreTribeResponse
-	18,  // 91: kith.v1.Tribes.MembershipLog:output_type -> kith.v1.MembershipLogResponse
-	21,  // 92: kith.v1.Tribes.CreateGroup:output_type -> kith.v1.CreateTribeGroupResponse
-	23,  // 93: kith.v1.Tribes.Groups:output_type -> kith.v1.TribeGroupsResponse
-	26,  // 94: kith.v1.Tribes.RemoveGroup:output_type -> kith.v1.RemoveTribeGroupResponse
-	28,  // 95: kith.v1.Tribes.MemberStatus:output_type -> kith.v1.TribeMemberStatusResponse
-	30,  // 96: kith.v1.Tribes.Admits:output_type -> kith.v1.TribeAdmitsResponse
-	24,  // 97: kith.v1.Tribes.GroupCard:output_type -> kith.v1.TribeGroupCard
-	33,  // 98: kith.v1.Tribes.AttachGroup:output_type -> kith.v1.AttachTribeGroupResponse
-	35,  // 99: kith.v1.Tribes.Review:output_type -> kith.v1.ReviewTribeGroupResponse
-	37,  // 100: kith.v1.Tribes.Detach:output_type -> kith.v1.DetachTribeGroupResponse
-	39,  // 101: kith.v1.Tribes.SyncMembership:output_type -> kith.v1.SyncTribeMembershipResponse
-	41,  // 102: kith.v1.Tribes.CheckLimits:output_type -> kith.v1.CheckTribeLimitsResponse
-	43,  // 103: kith.v1.Tribes.NameHolder:output_type -> kith.v1.TribeNameHolderResponse
-	45,  // 104: kith.v1.Tribes.ClaimName:output_type -> kith.v1.ClaimTribeNameResponse
-	47,  // 105: kith.v1.Tribes.NameLost:output_type -> kith.v1.TribeNameLostResponse
-	51,  // 106: kith.v1.Tribes.GraceEnds:output_type -> kith.v1.TribeGraceEndsResponse
-	49,  // 107: kith.v1.Tribes.NotifyDissolved:output_type -> kith.v1.NotifyDissolvedResponse
-	53,  // 108: kith.v1.Tribes.ExpireRecords:output_type -> kith.v1.ExpireTribeRecordsResponse
-	55,  // 109: kith.v1.Tribes.MayFetchFile:output_type -> kith.v1.MayFetchTribeFileResponse
-	57,  // 110: kith.v1.Reports.Send:output_type -> kith.v1.SendReportResponse
-	59,  // 111: kith.v1.Reports.List:output_type -> kith.v1.ListReportsResponse
-	62,  // 112: kith.v1.Reports.Decide:output_type -> kith.v1.DecideReportResponse
-	64,  // 113: kith.v1.Reports.Waiting:output_type -> kith.v1.WaitingReportsResponse
-	68,  // 114: kith.v1.Reports.Notices:output_type -> kith.v1.RemovalNoticesResponse
-	70,  // 115: kith.v1.Reports.Quote:output_type -> kith.v1.QuoteReportedResponse
-	72,  // 116: kith.v1.Reports.MaySend:output_type -> kith.v1.MaySendReportResponse
-	74,  // 117: kith.v1.Reports.Sent:output_type -> kith.v1.ReportSentResponse
-	76,  // 118: kith.v1.Reports.Remove:output_type -> kith.v1.RemoveReportedResponse
-	78,  // 119: kith.v1.Reports.Notify:output_type -> kith.v1.NotifyRemovalResponse
-	66,  // 120: kith.v1.Reports.UpdateQueue:output_type -> kith.v1.UpdateReportQueueResponse
-	80,  // 121: kith.v1.Reports.Expire:output_type -> kith.v1.ExpireReportResponse
-	85,  // [85:122] is the sub-list for method output_type
-	48,  // [48:85] is the sub-list for method input_type
-	48,  // [48:48] is the sub-list for extension type_name
-	48,  // [48:48] is the sub-list for extension extendee
-	0,   // [0:48] is the sub-list for field type_name
+	68, // 0: kith.v1.CreateTribeRequest.visibility:type_name -> kith.v1.Conversation.Visibility
+	69, // 1: kith.v1.CreateTribeRequest.join_rule:type_name -> kith.v1.JoinRule
+	70, // 2: kith.v1.CreateTribeRequest.permissions:type_name -> kith.v1.Permissions
+	71, // 3: kith.v1.GetTribeResponse.cover:type_name -> kith.v1.Image
+	68, // 4: kith.v1.GetTribeResponse.visibility:type_name -> kith.v1.Conversation.Visibility
+	69, // 5: kith.v1.GetTribeResponse.join_rule:type_name -> kith.v1.JoinRule
+	72, // 6: kith.v1.GetTribeResponse.role:type_name -> kith.v1.Role
+	73, // 7: kith.v1.GetTribeResponse.rights:type_name -> kith.v1.Right.Kind
+	70, // 8: kith.v1.GetTribeResponse.permissions:type_name -> kith.v1.Permissions
+	7,  // 9: kith.v1.ListTribesResponse.tribes:type_name -> kith.v1.TribeCard
+	71, // 10: kith.v1.TribeCard.cover:type_name -> kith.v1.Image
+	68, // 11: kith.v1.TribeCard.visibility:type_name -> kith.v1.Conversation.Visibility
+	72, // 12: kith.v1.TribeCard.role:type_name -> kith.v1.Role
+	9,  // 13: kith.v1.ChangeTribeRequest.tags:type_name -> kith.v1.TribeTags
+	68, // 14: kith.v1.ChangeTribeRequest.visibility:type_name -> kith.v1.Conversation.Visibility
+	69, // 15: kith.v1.ChangeTribeRequest.join_rule:type_name -> kith.v1.JoinRule
+	70, // 16: kith.v1.ChangeTribeRequest.permissions:type_name -> kith.v1.Permissions
+	17, // 17: kith.v1.MembershipLogResponse.records:type_name -> kith.v1.TribeRecordItem
+	0,  // 18: kith.v1.TribeRecordItem.what:type_name -> kith.v1.TribeRecord.What
+	69, // 19: kith.v1.CreateTribeGroupRequest.join_rule:type_name -> kith.v1.JoinRule
+	22, // 20: kith.v1.TribeGroupsResponse.groups:type_name -> kith.v1.TribeGroupCard
+	69, // 21: kith.v1.TribeGroupCard.join_rule:type_name -> kith.v1.JoinRule
+	72, // 22: kith.v1.TribeGroupCard.role:type_name -> kith.v1.Role
+	72, // 23: kith.v1.TribeMemberStatusResponse.role:type_name -> kith.v1.Role
+	73, // 24: kith.v1.TribeMemberStatusResponse.denied:type_name -> kith.v1.Right.Kind
+	71, // 25: kith.v1.Tribe.cover:type_name -> kith.v1.Image
+	0,  // 26: kith.v1.TribeRecord.what:type_name -> kith.v1.TribeRecord.What
+	1,  // 27: kith.v1.Tribes.Create:input_type -> kith.v1.CreateTribeRequest
+	3,  // 28: kith.v1.Tribes.Get:input_type -> kith.v1.GetTribeRequest
+	5,  // 29: kith.v1.Tribes.List:input_type -> kith.v1.ListTribesRequest
+	8,  // 30: kith.v1.Tribes.Change:input_type -> kith.v1.ChangeTribeRequest
+	11, // 31: kith.v1.Tribes.Dissolve:input_type -> kith.v1.DissolveTribeRequest
+	13, // 32: kith.v1.Tribes.Restore:input_type -> kith.v1.RestoreTribeRequest
+	15, // 33: kith.v1.Tribes.MembershipLog:input_type -> kith.v1.MembershipLogRequest
+	18, // 34: kith.v1.Tribes.CreateGroup:input_type -> kith.v1.CreateTribeGroupRequest
+	20, // 35: kith.v1.Tribes.Groups:input_type -> kith.v1.TribeGroupsRequest
+	23, // 36: kith.v1.Tribes.RemoveGroup:input_type -> kith.v1.RemoveTribeGroupRequest
+	25, // 37: kith.v1.Tribes.MemberStatus:input_type -> kith.v1.TribeMemberStatusRequest
+	27, // 38: kith.v1.Tribes.Admits:input_type -> kith.v1.TribeAdmitsRequest
+	29, // 39: kith.v1.Tribes.GroupCard:input_type -> kith.v1.TribeGroupCardRequest
+	30, // 40: kith.v1.Tribes.AttachGroup:input_type -> kith.v1.AttachTribeGroupRequest
+	32, // 41: kith.v1.Tribes.Review:input_type -> kith.v1.ReviewTribeGroupRequest
+	34, // 42: kith.v1.Tribes.Detach:input_type -> kith.v1.DetachTribeGroupRequest
+	36, // 43: kith.v1.Tribes.SyncMembership:input_type -> kith.v1.SyncTribeMembershipRequest
+	38, // 44: kith.v1.Tribes.CheckLimits:input_type -> kith.v1.CheckTribeLimitsRequest
+	40, // 45: kith.v1.Tribes.NameHolder:input_type -> kith.v1.TribeNameHolderRequest
+	42, // 46: kith.v1.Tribes.ClaimName:input_type -> kith.v1.ClaimTribeNameRequest
+	44, // 47: kith.v1.Tribes.NameLost:input_type -> kith.v1.TribeNameLostRequest
+	48, // 48: kith.v1.Tribes.GraceEnds:input_type -> kith.v1.TribeGraceEndsRequest
+	46, // 49: kith.v1.Tribes.NotifyDissolved:input_type -> kith.v1.NotifyDissolvedRequest
+	50, // 50: kith.v1.Tribes.ExpireRecords:input_type -> kith.v1.ExpireTribeRecordsRequest
+	52, // 51: kith.v1.Tribes.MayFetchFile:input_type -> kith.v1.MayFetchTribeFileRequest
+	2,  // 52: kith.v1.Tribes.Create:output_type -> kith.v1.CreateTribeResponse
+	4,  // 53: kith.v1.Tribes.Get:output_type -> kith.v1.GetTribeResponse
+	6,  // 54: kith.v1.Tribes.List:output_type -> kith.v1.ListTribesResponse
+	10, // 55: kith.v1.Tribes.Change:output_type -> kith.v1.ChangeTribeResponse
+	12, // 56: kith.v1.Tribes.Dissolve:output_type -> kith.v1.DissolveTribeResponse
+	14, // 57: kith.v1.Tribes.Restore:output_type -> kith.v1.RestoreTribeResponse
+	16, // 58: kith.v1.Tribes.MembershipLog:output_type -> kith.v1.MembershipLogResponse
+	19, // 59: kith.v1.Tribes.CreateGroup:output_type -> kith.v1.CreateTribeGroupResponse
+	21, // 60: kith.v1.Tribes.Groups:output_type -> kith.v1.TribeGroupsResponse
+	24, // 61: kith.v1.Tribes.RemoveGroup:output_type -> kith.v1.RemoveTribeGroupResponse
+	26, // 62: kith.v1.Tribes.MemberStatus:output_type -> kith.v1.TribeMemberStatusResponse
+	28, // 63: kith.v1.Tribes.Admits:output_type -> kith.v1.TribeAdmitsResponse
+	22, // 64: kith.v1.Tribes.GroupCard:output_type -> kith.v1.TribeGroupCard
+	31, // 65: kith.v1.Tribes.AttachGroup:output_type -> kith.v1.AttachTribeGroupResponse
+	33, // 66: kith.v1.Tribes.Review:output_type -> kith.v1.ReviewTribeGroupResponse
+	35, // 67: kith.v1.Tribes.Detach:output_type -> kith.v1.DetachTribeGroupResponse
+	37, // 68: kith.v1.Tribes.SyncMembership:output_type -> kith.v1.SyncTribeMembershipResponse
+	39, // 69: kith.v1.Tribes.CheckLimits:output_type -> kith.v1.CheckTribeLimitsResponse
+	41, // 70: kith.v1.Tribes.NameHolder:output_type -> kith.v1.TribeNameHolderResponse
+	43, // 71: kith.v1.Tribes.ClaimName:output_type -> kith.v1.ClaimTribeNameResponse
+	45, // 72: kith.v1.Tribes.NameLost:output_type -> kith.v1.TribeNameLostResponse
+	49, // 73: kith.v1.Tribes.GraceEnds:output_type -> kith.v1.TribeGraceEndsResponse
+	47, // 74: kith.v1.Tribes.NotifyDissolved:output_type -> kith.v1.NotifyDissolvedResponse
+	51, // 75: kith.v1.Tribes.ExpireRecords:output_type -> kith.v1.ExpireTribeRecordsResponse
+	53, // 76: kith.v1.Tribes.MayFetchFile:output_type -> kith.v1.MayFetchTribeFileResponse
+	52, // [52:77] is the sub-list for method output_type
+	27, // [27:52] is the sub-list for method input_type
+	27, // [27:27] is the sub-list for extension type_name
+	27, // [27:27] is the sub-list for extension extendee
+	0,  // [0:27] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_tribes_tribes_proto_init() }
@@ -6593,10 +4167,10 @@ func file_actors_feature_tribes_tribes_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_tribes_tribes_proto_rawDesc), len(file_actors_feature_tribes_tribes_proto_rawDesc)),
-			NumEnums:      3,
-			NumMessages:   103,
+			NumEnums:      1,
+			NumMessages:   67,
 			NumExtensions: 0,
-			NumServices:   2,
+			NumServices:   1,
 		},
 		GoTypes:           file_actors_feature_tribes_tribes_proto_goTypes,
 		DependencyIndexes: file_actors_feature_tribes_tribes_proto_depIdxs,

@@ -855,7 +855,7 @@ type CaseSubject struct {
 	Type           CaseSubject_Type       `protobuf:"varint,1,opt,name=type,proto3,enum=kith.v1.CaseSubject_Type" json:"type,omitempty"`
 	ConversationId uint64                 `protobuf:"varint,2,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // The reported conversation, or the one that contains the item.
 	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
-	ItemId         uint64                 `protobuf:"varint,4,opt,name=item_id,json=itemId,proto3" json:"item_id,omitempty"`       // For an album item, its ID.
+	ItemId         uint64                 `protobuf:"varint,4,opt,name=item_id,json=itemId,proto3" json:"item_id,omitempty"`       // For an album item, its ID. For a message that the server does not store, a hash.
 	EditedAt       int64                  `protobuf:"varint,5,opt,name=edited_at,json=editedAt,proto3" json:"edited_at,omitempty"` // When the item was last edited, in Unix milliseconds. Each version has its own case.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -1226,13 +1226,15 @@ func (x *CaseEntry) GetDecision() *CaseDecision {
 	return nil
 }
 
-// Evidence is a copy of reported content. It remains when the original is edited or deleted.
+// Evidence is a copy of reported content. It remains when the original is edited or deleted. To download
+// its files, pass `case_id`.
 type Evidence struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Content       *Content               `protobuf:"bytes,1,opt,name=content,proto3" json:"content,omitempty"`              // A profile or a conversation's description is represented as a post.
 	SentAt        int64                  `protobuf:"varint,2,opt,name=sent_at,json=sentAt,proto3" json:"sent_at,omitempty"` // Unix milliseconds.
 	Context       bool                   `protobuf:"varint,3,opt,name=context,proto3" json:"context,omitempty"`             // Whether it is an earlier message, not the reported one.
 	Unverified    bool                   `protobuf:"varint,4,opt,name=unverified,proto3" json:"unverified,omitempty"`       // Whether the reporter supplied the content, and the server could not verify it.
+	Forwarded     bool                   `protobuf:"varint,40,opt,name=forwarded,proto3" json:"forwarded,omitempty"`        // Whether the entry's author forwarded the content from another message.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1291,6 +1293,13 @@ func (x *Evidence) GetContext() bool {
 func (x *Evidence) GetUnverified() bool {
 	if x != nil {
 		return x.Unverified
+	}
+	return false
+}
+
+func (x *Evidence) GetForwarded() bool {
+	if x != nil {
+		return x.Forwarded
 	}
 	return false
 }
@@ -1754,14 +1763,15 @@ const file_actors_trust_trust_proto_rawDesc = "" +
 	"\tREJECTION\x10\b\x12\b\n" +
 	"\x04MOVE\x10\t\x12\r\n" +
 	"\tEXTENSION\x10\n" +
-	":\x87\x01\x9a\xb5\x18\x82\x01\b\x81\a\x1aato handle reports, appeals and requests; a case under staff review outlives the accounts involved*\x05cases0\x01@\x01J\x01\x06R\x03seqX\x01j\x05party\"\x89\x01\n" +
+	":\x87\x01\x9a\xb5\x18\x82\x01\b\x81\a\x1aato handle reports, appeals and requests; a case under staff review outlives the accounts involved*\x05cases0\x01@\x01J\x01\x06R\x03seqX\x01j\x05party\"\xa7\x01\n" +
 	"\bEvidence\x12*\n" +
 	"\acontent\x18\x01 \x01(\v2\x10.kith.v1.ContentR\acontent\x12\x17\n" +
 	"\asent_at\x18\x02 \x01(\x03R\x06sentAt\x12\x18\n" +
 	"\acontext\x18\x03 \x01(\bR\acontext\x12\x1e\n" +
 	"\n" +
 	"unverified\x18\x04 \x01(\bR\n" +
-	"unverified\"\xdb\x04\n" +
+	"unverified\x12\x1c\n" +
+	"\tforwarded\x18( \x01(\bR\tforwarded\"\xdb\x04\n" +
 	"\fCaseDecision\x127\n" +
 	"\aoutcome\x18\x01 \x01(\x0e2\x1d.kith.v1.CaseDecision.OutcomeR\aoutcome\x12\x1c\n" +
 	"\tstatement\x18\x02 \x01(\tR\tstatement\x12\x1d\n" +
