@@ -1410,7 +1410,7 @@ type RevokeRequest struct {
 	// The seq of the message to revoke.
 	Seq uint64 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
 	// A tribe moderator's reason for deleting a post or comment, up to 500 characters. The author sees it in
-	// Reports.Notices.
+	// Sanctions.List.
 	Reason        string `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -4650,15 +4650,15 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\x0fMessagesExpired\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\x04R\x04from\x12\x18\n" +
 	"\athrough\x18\x02 \x01(\x04R\athrough\x12#\n" +
-	"\rmetadata_only\x18\x03 \x01(\bR\fmetadataOnly:\f\x92\xb5\x18\b\b\x13\x10\x02\x18\x01 \x012\x87\f\n" +
-	"\bMessages\x12P\n" +
-	"\x04Send\x12\x14.kith.v1.SendRequest\x1a\x15.kith.v1.SendResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x04\x12N\n" +
-	"\x04Edit\x12\x14.kith.v1.EditRequest\x1a\x15.kith.v1.EditResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12X\n" +
+	"\rmetadata_only\x18\x03 \x01(\bR\fmetadataOnly:\f\x92\xb5\x18\b\b\x13\x10\x02\x18\x01 \x012\x90\f\n" +
+	"\bMessages\x12S\n" +
+	"\x04Send\x12\x14.kith.v1.SendRequest\x1a\x15.kith.v1.SendResponse\"\x1e\x8a\xb5\x18\x1a\b\x02\x12\x0fconversation_id@\x01p\x04\x98\x02\x02\x12Q\n" +
+	"\x04Edit\x12\x14.kith.v1.EditRequest\x1a\x15.kith.v1.EditResponse\"\x1c\x8a\xb5\x18\x18\b\x02\x12\x0fconversation_id@\x01\x98\x02\x02\x12X\n" +
 	"\x06Revoke\x12\x16.kith.v1.RevokeRequest\x1a\x17.kith.v1.RevokeResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x12V\n" +
 	"\x06Delete\x12\x16.kith.v1.DeleteRequest\x1a\x17.kith.v1.DeleteResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12h\n" +
 	"\fClearHistory\x12\x1c.kith.v1.ClearHistoryRequest\x1a\x1d.kith.v1.ClearHistoryResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12e\n" +
-	"\x10EraseClearedPage\x12 .kith.v1.EraseClearedPageRequest\x1a!.kith.v1.EraseClearedPageResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12a\n" +
-	"\aForward\x12\x17.kith.v1.ForwardRequest\x1a\x18.kith.v1.ForwardResponse\"#\x8a\xb5\x18\x1f\b\x02\x12\x12to_conversation_id@\x01\x80\x01\x80\x02\xa0\x01\x01\x12q\n" +
+	"\x10EraseClearedPage\x12 .kith.v1.EraseClearedPageRequest\x1a!.kith.v1.EraseClearedPageResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12d\n" +
+	"\aForward\x12\x17.kith.v1.ForwardRequest\x1a\x18.kith.v1.ForwardResponse\"&\x8a\xb5\x18\"\b\x02\x12\x12to_conversation_id@\x01\x80\x01\x80\x02\xa0\x01\x01\x98\x02\x02\x12q\n" +
 	"\x0eReadForForward\x12\x1e.kith.v1.ReadForForwardRequest\x1a\x1f.kith.v1.ReadForForwardResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12h\n" +
 	"\vIsProtected\x12\x1b.kith.v1.IsProtectedRequest\x1a\x1c.kith.v1.IsProtectedResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12c\n" +
 	"\fMayAttribute\x12\x1c.kith.v1.MayAttributeRequest\x1a\x1d.kith.v1.MayAttributeResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12Y\n" +

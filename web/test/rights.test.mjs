@@ -16,7 +16,7 @@ async function download(page, scope) {
 
 browserTest('rights: a request is answered, and held data is disclosed', async (fixture) => {
   const [ann, pia, pat] = [await fixture.person('Ann'), await fixture.person('Pia'), await fixture.apiUser('Pat')];
-  for (const reviewer of [pia, pat]) await grantRoles(reviewer, 'PRIVACY');
+  for (const reviewer of [pia, pat]) await grantRoles(reviewer, 'privacy');
   await answerAccessRequest(fixture, ann, pia);
   await answerObjection(fixture, ann, pia);
   await holdAndDisclose(fixture, ann, pia, pat);
