@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"kith/actors/entity"
 	"kith/actors/pb"
 )
 
@@ -48,5 +49,24 @@ func TestSanctions_TribeRemovalsAndTheirAppealsAreBounded(t *testing.T) {
 		if got, want := err == nil, i < 10 || removal.TribeId == 0; got != want {
 			t.Errorf("appeal %d: error = %v, want success = %v", i, err, want)
 		}
+	}
+}
+
+func TestSanctions_DismissalLiftsAutomatedLimit(t *testing.T) {
+	t.Parallel()
+	s, key := newServer(t), entity.KeyCaller(1, "shop", "")
+	eve := s.SignUp("eve")
+	report := &pb.FileReportRequest{About: "eve", Subject: &pb.CaseSubject{Type: pb.CaseSubject_USER}, Report: &pb.CaseEntry{Reason: pb.Case_SPAM}}
+	if _, err := s.Call(&entity.Call{Method: s.Registry.ByName("Cases.File"), To: entity.Case(1, 1), Caller: eve, Req: report}); err != nil {
+		t.Fatal(err)
+	}
+	for _, id := range []uint64{1, 2} {
+		s.CallInternal(eve, "Sanctions.Impose", &pb.ImposeSanctionRequest{Sanction: &pb.Sanction{Kind: pb.Sanction_LIMITED, Automated: true, CaseId: id}})
+	}
+	do[*pb.ClaimCaseResponse](s, key, "Cases.Claim", &pb.ClaimCaseRequest{CaseId: 1})
+	do[*pb.DecideCaseResponse](s, key, "Cases.Decide", &pb.DecideCaseRequest{CaseId: 1, Decision: &pb.CaseDecision{Outcome: pb.CaseDecision_DISMISS}})
+	got := do[*pb.ListSanctionsResponse](s, eve, "Sanctions.List", &pb.ListSanctionsRequest{}).Sanctions
+	if len(got) != 2 || got[0].State != pb.Sanction_ACTIVE || got[1].State != pb.Sanction_LIFTED || got[1].CaseId != 1 {
+		t.Errorf("sanctions = %v, want only the limit of case 1 lifted", got)
 	}
 }

@@ -2,10 +2,8 @@ package sanctions
 
 import (
 	"cmp"
-	"slices"
 	"time"
 
-	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/actors/trust"
@@ -109,14 +107,10 @@ func appealedCase(v *entity.View, req *pb.AppealedCaseRequest) (*pb.AppealedCase
 
 // appealReviewers runs on the tribe.
 func appealReviewers(v *entity.View, req *pb.AppealReviewersRequest) (*pb.AppealReviewersResponse, error) {
-	resp, numbers := &pb.AppealReviewersResponse{}, slices.Clone(conversation.Of(v).GetModerators())
-	for key := range conversation.Admins.Scan(v, nil) {
-		m, _ := conversation.Members.Get(v, pb.MemberKey(key))
-		numbers = append(numbers, m.GetNumber())
-	}
-	for _, number := range numbers {
-		switch m, _ := conversation.Member(v, conversation.Name(v, number)); {
-		case !conversation.LocalRights(v, m).Has(pb.Right_DELETE_MESSAGES) || m.UserId == v.Caller().User:
+	resp := &pb.AppealReviewersResponse{}
+	for _, m := range trust.TribeModerators(v) {
+		switch {
+		case m.UserId == v.Caller().User:
 		case trust.AboutHash(v, m.UserId) == req.Reviewer:
 			resp.FirstReviewer = m.UserId
 		default:
