@@ -126,7 +126,7 @@ export function User({ id }: { id: string }) {
   const suspend = () => {
     confirmation.value = {
       title: `Suspend ${id}?`,
-      says: 'Until reinstated, the user can only export their data or delete their account.',
+      says: 'Until reinstated, the user can only appeal, contact support, export their data or delete their account.',
       field: 'Reason (shown to the user)',
       button: 'Suspend',
       does: (reason) => does('suspend', { reason }, 'Suspended.'),
