@@ -9,8 +9,8 @@ import (
 	"kith/actors/pb"
 )
 
-// planRestriction plans a granted objection, which the user sometimes ends.
-func (d *driver) planRestriction() {
+// planObjection plans a granted objection, which the user sometimes ends.
+func (d *driver) planObjection() {
 	staff, _ := d.planStaff()
 	requester := entity.UserCaller(staff.Tenant, "oli", "phone")
 	id := d.planOpenCase(requester, &pb.OpenCaseRequest{Kind: pb.Case_RIGHTS, Right: pb.PrivacyRequest_OBJECTION, Text: "stop"})
