@@ -197,6 +197,7 @@ func normal(c Config) Config {
 	none(&c.Origins, &c.TLS.Domains, &c.Operator.Names, &c.TrustedProxies, &c.Cluster.Join, &c.LinkPreviews.PrivateHosts)
 	for name, t := range c.Tenants {
 		none(&t.SignIn.PasskeyOrigins, &t.SignIn.NetworkMaps, &t.SignIn.DataCentres, &t.SignIn.Phone.Countries, &t.Translator.Languages)
+		none(&t.Calendar.Holidays, &t.Calendar.Workdays)
 		c.Tenants[name] = t
 	}
 	return c
