@@ -17,6 +17,9 @@ func locate(v *entity.View, req *pb.LocateFileRequest) (*pb.LocateFileResponse, 
 	if owner == 0 {
 		return nil, errFileNotFound
 	}
+	if req.File.CaseId != 0 {
+		return entity.Ask[*pb.LocateFileResponse](v, &pb.FindEvidenceFileRequest{CaseId: req.File.CaseId, Ref: req.File.Ref})
+	}
 	name, err := requireVisibleAt(v, req.File, owner)
 	if err != nil {
 		return nil, err
@@ -71,7 +74,7 @@ func checkAttachment(v *entity.View, req *pb.CheckAttachmentRequest) (*pb.CheckA
 			return nil, err
 		}
 	}
-	published := conversation.HidesMembers(v) || conversation.HasPerReaderVisibility(v) || conversation.IsPublic(v) && req.Seq >= conversation.Of(v).PublicFrom
+	published := conversation.HidesMembers(v) || conversation.HasPerReaderVisibility(v) || conversation.Of(v).Username != "" && req.Seq >= conversation.Of(v).PublicFrom
 	return &pb.CheckAttachmentResponse{Name: message.Content.GetFile().GetName(), Published: published}, nil
 }
 
