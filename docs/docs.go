@@ -110,6 +110,7 @@ func (s *site) chapters() []chapter {
 			guide("configuration", "Set up tenants, profiles, limits and signing keys."),
 			guide("storage", "Store files on disk or in S3, limit growth, and recover from disk problems."),
 			guide("monitoring", "Use the console, health checks and Prometheus."),
+			guide("moderation", "Review reports and support requests, meet deadlines, and detect spam."),
 			guide("tenants", "Create, change, suspend and delete tenants without a restart."),
 			guide("backups", "Schedule, test and restore backups."),
 			guide("cluster", "Add nodes, upgrade without downtime, and recover from failures."),

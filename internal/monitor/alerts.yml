@@ -104,6 +104,16 @@ groups:
         labels: {severity: warning}
         annotations: {summary: "A budget for {{ $labels.channel }} codes in {{ $labels.tenant }} is exhausted, so sign-ups fail. See SMS pumping in the accounts guide."}
 
+      - alert: KithSevereCaseOpen
+        expr: kith_cases_open{subset="severe"} > 0
+        labels: {severity: warning}
+        annotations: {summary: "A child safety or illegal content report in {{ $labels.tenant }} needs review."}
+
+      - alert: KithCaseDeadline
+        expr: kith_cases_open{subset=~"due_soon|overdue"} > 0
+        labels: {severity: warning}
+        annotations: {summary: "A case in the {{ $labels.queue }} queue of {{ $labels.tenant }} is almost due or overdue."}
+
       - alert: KithFileStoreDown
         expr: increase(kith_files_problems_total{problem="store_down"}[5m]) > 0
         for: 6m

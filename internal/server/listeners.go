@@ -154,7 +154,7 @@ func (n *Node) stopClients(ctx context.Context) error {
 func (n *Node) openOperator() error {
 	n.Host.Register(n.briefRegisterer())
 	n.briefRegisterer().MustRegister(n.DB.Collector())
-	n.Metrics.MustRegister(n.Host.Collector(), n.purger.collector(), n.storedFiles())
+	n.Metrics.MustRegister(n.Host.Collector(), n.purger.collector(), n.storedFiles(), &caseCollector{Node: n})
 	n.Metrics.MustRegister(n.backupMetrics()...)
 	socket, err := n.Config.OperatorSocket()
 	if err != nil {

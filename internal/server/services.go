@@ -68,7 +68,6 @@ func (n *Node) listServices(clockRight bool) []service {
 		n.assistantService(),
 		n.translationService(),
 		n.contentReviewService(),
-		{Open: func() error { return n.Metrics.Register(&caseCollector{Node: n}) }},
 		n.previewService(),
 		{Open: n.openErasures, Run: func() { n.purger.run(n.Draining, n.Host.Deletions) }},
 		{Run: n.cleanUpDeletedTenants},
