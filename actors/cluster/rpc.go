@@ -119,7 +119,6 @@ type leaderRPCs struct {
 	lead    func(string) (struct{}, error)
 	compare func(struct{}) (uint64, error)
 
-	audit         func(entity.AuditRecord) (struct{}, error)
 	replay        func(struct{}) (int, error)
 	clock         func(struct{}) (time.Duration, error)
 	budgetUsage   func(entity.Tenant) ([]host.BudgetUsage, error)
@@ -137,21 +136,12 @@ func (a *leaderRPCs) register(n *Node) {
 	a.invite, a.admit = inTerm(n, "invite", (*term).invite), inTerm(n, "admit", (*term).admit)
 	a.remove, a.lead = inTerm(n, "remove", (*term).remove), inTerm(n, "lead", (*term).transferLeadershipTo)
 	a.compare = inTerm(n, "compare", (*term).compareAll)
-	a.audit = AtLeader(n, "inspect", func(h *host.Host, i entity.AuditRecord) (struct{}, error) { return struct{}{}, h.RecordAudit(i) })
 	a.replay = AtLeader(n, "replay", func(h *host.Host, _ struct{}) (int, error) { return h.ReplayDeadLetters() })
 	a.clock = AtLeader(n, "clock", func(h *host.Host, _ struct{}) (time.Duration, error) { return h.AcceptClock(), nil })
 	a.budgetUsage = AtLeader(n, "budgets", func(h *host.Host, t entity.Tenant) ([]host.BudgetUsage, error) { return h.BudgetUsage(t), nil })
 	a.pendingEvents = AtLeader(n, "owed", func(h *host.Host, q pendingEventsRequest) ([]entity.JournalEntry, error) {
 		return h.PendingEvents(q.Consumer, q.Tenant, q.Hurry), nil
 	})
-}
-
-// RecordAudit calls host.Core.RecordAudit on the leader and waits until the record is visible locally.
-func (n *Node) RecordAudit(i entity.AuditRecord) error {
-	if _, err := n.rpcs.audit(i); err != nil {
-		return err
-	}
-	return n.CatchUp()
 }
 
 // ReplayDeadLetters calls host.Core.ReplayDeadLetters on the leader.

@@ -2,11 +2,9 @@ package entity
 
 import (
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -200,38 +198,4 @@ func (s *dumper) event(seq uint64) (row proto.Message, err error) {
 		}
 	}()
 	return s.view.Event(seq).Wire(), nil
-}
-
-// AuditRecord records that an operator accessed personal data.
-type AuditRecord struct {
-	At       time.Time
-	Operator string // the operator's OS account name
-	Tenant   string // empty for all tenants
-	Reason   string // free text entered by the operator
-	About    string // the Ref, if one entity was accessed; never a user id, because audit records survive erasure
-}
-
-var auditLog = TableBy[pb.InspectionKey]()
-
-// ReadAuditLog yields each audit record with its number, newest first.
-func ReadAuditLog(rows Reader, yield func(number uint64, i AuditRecord) bool) error {
-	prefix := nodeKey(auditLog.num)
-	var bad error
-	err := rows.Scan(prefix, prefixEnd(prefix), true, func(key, val []byte) bool {
-		var row pb.Inspection
-		if bad = row.UnmarshalVT(val); bad != nil {
-			return false
-		}
-		return yield(binary.BigEndian.Uint64(key[len(key)-8:]), AuditRecord{time.UnixMilli(row.At), row.Operator, row.Tenant, row.Reason, row.About})
-	})
-	return errors.Join(err, bad)
-}
-
-// Row returns the write that stores an audit record.
-func (i AuditRecord) Row(number uint64) Write {
-	val, err := (&pb.Inspection{At: i.At.UnixMilli(), Operator: i.Operator, Tenant: i.Tenant, Reason: i.Reason, About: i.About}).MarshalVT()
-	if err != nil {
-		panic(storageFault{err})
-	}
-	return Write{Key: pb.InspectionKey{Number: number}.AppendTo(nodeKey(auditLog.num)), Val: val}
 }

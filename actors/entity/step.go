@@ -25,7 +25,7 @@ type Env struct {
 	// Lags lists the periods when the server's clock was behind, oldest first. Only Steps use it.
 	Lags []*ClockLag
 
-	// Incarnation is the store's random id, which changes on restore. Only queries use it.
+	// Incarnation is the store's random id, which changes on restore.
 	Incarnation uint64
 
 	// Online reports whether a user is connected. Only queries use it, because a Step must be a function

@@ -229,3 +229,7 @@ func (tx *Tx) RestoredAt() time.Time {
 	}
 	return time.Time{} // The clock was wrong.
 }
+
+// Incarnation returns the store's random ID, which changes on restore. Unlike RestoredAt, it is the same on
+// all nodes of a cluster.
+func (tx *Tx) Incarnation() uint64 { return tx.storeID }

@@ -19,6 +19,7 @@ type Tx struct {
 	head     Head
 	ahead    time.Duration    // how far Env.SystemTime is after now
 	restored int64            // Env.RestoredAt
+	storeID  uint64           // Env.Incarnation
 	lags     []*ClockLag      // Env.Lags
 	local    map[string]*slot // rows that this Step wrote
 	order    []string         // keys of local, in order of first write
@@ -91,6 +92,7 @@ func (m *Memory) begin(r *Registry, c *Call, env Env) *Tx {
 	tx.rows = tx
 	tx.logged, tx.derived = tx.firstLogged[:0], tx.firstDerived[:0]
 	tx.answers, tx.ahead, tx.restored, tx.lags = env.Answers, env.SystemTime.Sub(env.Now), env.RestoredAt, env.Lags
+	tx.storeID = env.Incarnation
 	return tx
 }
 

@@ -275,7 +275,7 @@ func (w *verifier) checkSchema(d protoreflect.MessageDescriptor, key Key) {
 
 // checkSystemRow verifies a row that belongs to a shard or to the node.
 func (w *verifier) checkSystemRow(shard uint16, table uint32, key Key, val []byte) {
-	if table >= firstFeatureTable && table != auditLog.num {
+	if table >= firstFeatureTable {
 		w.problem("shard %d has a row of the table %#x outside of every entity", shard, table)
 		return
 	}

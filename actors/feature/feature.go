@@ -7,6 +7,7 @@ import (
 	"kith/actors/feature/ages"
 	"kith/actors/feature/albums"
 	"kith/actors/feature/assistants"
+	"kith/actors/feature/audit"
 	"kith/actors/feature/backend"
 	"kith/actors/feature/browsing"
 	"kith/actors/feature/cases"
@@ -122,6 +123,7 @@ var All = []entity.Feature{
 	modes.Feature,
 	live.Feature,
 	staff.Feature,
+	audit.Feature,
 	cases.Feature,
 	sanctions.Feature,
 	accounts.Feature,

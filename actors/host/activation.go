@@ -131,6 +131,7 @@ func (a *Activation) run(j *Job) bool {
 	a.loadPolicy()
 	began := c.Clock.Elapsed()
 	env := entity.Env{Now: c.Now(), SystemTime: c.Clock.Now(), RestoredAt: c.RestoredAt, Lags: c.time.anchor.Load().lags, Policy: a.policy}
+	env.Incarnation = c.Storage.Incarnation()
 	if j.asks != nil {
 		env.Answers = j.asks.answers
 	}

@@ -1,9 +1,7 @@
 package host
 
 import (
-	"errors"
 	"fmt"
-	"time"
 
 	"kith/actors/entity"
 )
@@ -61,43 +59,4 @@ func (c *Core) PendingEvents(consumer string, tenant entity.Tenant, hurry bool) 
 		retry()
 	}
 	return first
-}
-
-// auditTimeout limits how long RecordAudit waits for its commit. It is ample even for slow disks.
-const auditTimeout = 10 * time.Second
-
-// RecordAudit records that an operator is about to access personal data. It returns once the record is
-// durable.
-func (c *Core) RecordAudit(i entity.AuditRecord) error {
-	c.auditMu.Lock()
-	defer c.auditMu.Unlock()
-	last := uint64(0)
-	view := c.Storage.Snapshot()
-	err := entity.ReadAuditLog(view, func(number uint64, _ entity.AuditRecord) bool {
-		last = number
-		return false
-	})
-	if c.closeView(view); err != nil {
-		return err
-	}
-	i.At = c.Now()
-	durable := make(chan struct{})
-	c.push(0, commitItem{out: entity.Outcome{Writes: []entity.Write{i.Row(last + 1)}}, after: func() { close(durable) }})
-	select {
-	case <-durable:
-		return nil
-	case <-time.After(auditTimeout):
-		return errors.New("timed out writing the audit record; try again")
-	}
-}
-
-// AuditLog returns up to limit audit records, newest first.
-func (r *Replica) AuditLog(limit int) (latest []entity.AuditRecord, err error) {
-	view := r.Storage.Snapshot()
-	defer r.closeView(view)
-	err = entity.ReadAuditLog(view, func(_ uint64, i entity.AuditRecord) bool {
-		latest = append(latest, i)
-		return len(latest) < limit
-	})
-	return latest, err
 }

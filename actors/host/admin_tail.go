@@ -38,7 +38,7 @@ type TailRequest struct {
 	Who   string                   // identifies the operator's cursor
 	After uint64                   // Commit of the previous response; 0 starts from now
 	Wants func(entity.Tenant) bool // tenant filter
-	Reads *entity.AuditRecord      // stored before the first response; nil if no message content is read
+	Audit func() error             // must succeed before a cursor's first response; nil if no message content is read
 }
 
 // A Tail is the response to a TailRequest.
@@ -46,18 +46,16 @@ type Tail struct {
 	Events []*entity.Event // excludes events that have since been deleted
 	Commit uint64          // the After value for the next request
 	Missed bool            // events were skipped, because there were too many or the cursor expired
-
-	Recorded bool // this request stored an audit record
 }
 
 // Tail returns the conversation events committed after q.After.
 func (c *Core) Tail(q TailRequest) (t Tail, err error) {
 	dropped, reads := c.tails.ask(q, c)
-	if q.Reads != nil && !reads {
-		if err := c.RecordAudit(*q.Reads); err != nil {
+	if q.Audit != nil && !reads {
+		if err := q.Audit(); err != nil {
 			return t, err
 		}
-		t.Recorded = true
+		c.tails.markAudited(q.Who)
 	}
 	view := c.Storage.Snapshot()
 	defer c.closeView(view)
@@ -107,9 +105,18 @@ func (ts *tailSet) ask(q TailRequest, c *Core) (dropped uint64, reads bool) {
 	if !known {
 		dropped = c.published.Load() // Earlier events were not journaled for this cursor.
 	}
-	ts.open[q.Who] = tailCursor{q.After, c.Clock.Elapsed(), q.Reads != nil}
+	ts.open[q.Who] = tailCursor{q.After, c.Clock.Elapsed(), before.reads}
 	ts.any.Store(true)
 	return dropped, before.reads
+}
+
+func (ts *tailSet) markAudited(who string) {
+	ts.mu.Lock()
+	defer ts.mu.Unlock()
+	if cursor, ok := ts.open[who]; ok {
+		cursor.reads = true
+		ts.open[who] = cursor
+	}
 }
 
 // seen expires idle cursors, and returns the lowest commit among the remaining cursors and most.

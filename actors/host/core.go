@@ -202,7 +202,6 @@ type Core struct {
 	outbox     outbox
 	consumers  consumerSet
 	tails      tailSet
-	auditMu    sync.Mutex // serializes RecordAudit
 	timers     timerRunner
 	sweeper    sweeper
 	deleter    tenantDeleter

@@ -24,5 +24,5 @@
 //	consumer, indexer*     readers of the journal
 //	limit*                 throttles, quotas and time budgets
 //	clock, sweeper         the server's time; retention
-//	admin*, metrics        dead letters, the audit log, kith tail; Prometheus
+//	admin*, metrics        dead letters, kith tail; Prometheus
 package host

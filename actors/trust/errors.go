@@ -6,7 +6,7 @@ import "kith/actors/entity"
 var (
 	ErrCaseNotFound = entity.DefineError(entity.NotFound, "case_not_found",
 		"the case does not exist, or you cannot see it")
-	errStaffRoleRequired = entity.DefineError(entity.Denied, "staff_role_required",
+	ErrStaffRoleRequired = entity.DefineError(entity.Denied, "staff_role_required",
 		"you do not have the staff role that this requires")
 	errOwnCase = entity.DefineError(entity.Denied, "own_case",
 		"you cannot review your own report or request; leave it to another reviewer")

@@ -25,7 +25,7 @@ func HasRole(v entity.Viewer, role pb.StaffMember_Role) bool {
 // RequireRole returns an error unless HasRole is true.
 func RequireRole(v entity.Viewer, role pb.StaffMember_Role) error {
 	if !HasRole(v, role) {
-		return errStaffRoleRequired
+		return ErrStaffRoleRequired
 	}
 	return nil
 }

@@ -34,12 +34,12 @@ type Admin interface {
 	Export(to io.Writer, who entity.Caller, language string) error
 	// Mark sets or removes a user's mark, such as "verified", and returns the previous mark.
 	Mark(MarkRequest) (before string, err error)
-	// Record writes a durable audit record before an operator acts on a user.
-	Record(operator, tenant, user, what string) error
+	// Record adds an operator's action to the audit log, and waits until it is durable. Call it before acting.
+	Record(OperatorAction) error
 	// Keys optionally creates or revokes a server key, then lists the tenant's keys.
-	Keys(KeysRequest) (Keys, error)
+	Keys(operator string, req KeysRequest) (Keys, error)
 	// Token issues a user token for a stored tenant.
-	Token(TokenRequest) (Token, error)
+	Token(operator string, req TokenRequest) (Token, error)
 	// Search returns the status of the search index. If rebuild is true, it first discards the index.
 	Search(rebuild bool) (SearchIndex, error)
 	// Clock returns the server's time and the system time.
@@ -50,8 +50,6 @@ type Admin interface {
 	Cluster(ClusterRequest) (any, error)
 	// Tail returns the conversation events after the cursor req.After.
 	Tail(operator string, req TailRequest) (TailResult, error)
-	// Inspections returns up to limit of the most recent audit records of operator access to user data.
-	Inspections(limit int) ([]entity.AuditRecord, error)
 }
 
 // adminPath is the path prefix of the operator endpoints.
@@ -232,20 +230,6 @@ type TailEvent struct {
 	Event          json.RawMessage `json:"event"` // in the client format; the body is omitted unless a reason was given
 }
 
-// An Inspection is an audit record of an operator's access to user data.
-type Inspection struct {
-	At       time.Time `json:"at"`
-	Operator string    `json:"operator"`
-	Tenant   string    `json:"tenant,omitempty"` // omitted if all tenants were accessed
-	Reason   string    `json:"reason"`
-	About    string    `json:"about,omitempty"` // set if a single entity was accessed, such as "u:ann" or "c:17"
-}
-
-// Inspections is the response of GET /admin/inspections, sorted newest first.
-type Inspections struct {
-	Inspections []Inspection `json:"inspections"`
-}
-
 // An action is the handler of a path below adminPath.
 type action struct {
 	verb string
@@ -265,7 +249,7 @@ func (i *InternalServer) actions() map[string]action {
 			if err := decodeStrictly(body, &req); err != nil || req.Tenant == "" || req.User == "" {
 				return nil, errInvalidAdminBody.With(`{"tenant": "name", "user": "id"}`)
 			}
-			if err := a.Record(operator, req.Tenant, req.User, "asked to erase a user"); err != nil {
+			if err := a.Record(OperatorAction{Operator: operator, Tenant: req.Tenant, User: req.User, Action: "user.erase"}); err != nil {
 				return nil, err
 			}
 			return a.Erase(req.Tenant, req.User)
@@ -275,18 +259,18 @@ func (i *InternalServer) actions() map[string]action {
 			if err := decodeStrictly(body, &req); err != nil {
 				return nil, errInvalidAdminBody.With(`{"user": "ann", "mark": "verified", "reason": "…"}`)
 			}
-			if err := a.Record(operator, req.Tenant, req.User, "asked to mark a user"); err != nil {
+			if err := a.Record(OperatorAction{Operator: operator, Tenant: req.Tenant, User: req.User, Action: "user.mark"}); err != nil {
 				return nil, err
 			}
 			before, err := a.Mark(req)
 			return MarkResult{before}, err
 		}},
-		adminPath + "keys": {verb: fasthttp.MethodPost, run: func(body []byte) (any, error) {
+		adminPath + "keys": {verb: fasthttp.MethodPost, by: func(operator string, body []byte) (any, error) {
 			var req KeysRequest
 			if err := decodeStrictly(body, &req); err != nil {
 				return nil, errInvalidAdminBody.With(`{}, {"create": "name", "scopes": ["read"]} or {"revoke": "name"}`)
 			}
-			return a.Keys(req)
+			return a.Keys(operator, req)
 		}},
 		adminPath + "deadletters": {console: true, verb: fasthttp.MethodGet, run: func([]byte) (any, error) {
 			items, total, err := a.DeadLetters(maxDeadLetters)
@@ -297,7 +281,7 @@ func (i *InternalServer) actions() map[string]action {
 			return ReplayResult{n}, err
 		}},
 		adminPath + "export":         {verb: fasthttp.MethodPost, by: func(operator string, body []byte) (any, error) { return exportFor(a, operator, body) }},
-		adminPath + "token":          {verb: fasthttp.MethodPost, by: JSONHandler(func(_ string, req TokenRequest) (Token, error) { return a.Token(req) })},
+		adminPath + "token":          {verb: fasthttp.MethodPost, by: JSONHandler(func(operator string, req TokenRequest) (Token, error) { return a.Token(operator, req) })},
 		adminPath + "clock":          {verb: fasthttp.MethodGet, run: func([]byte) (any, error) { return a.Clock(), nil }},
 		adminPath + "clock/accept":   {verb: fasthttp.MethodPost, run: func([]byte) (any, error) { return a.AcceptClock() }},
 		adminPath + "cluster":        {console: true, verb: fasthttp.MethodGet, run: func([]byte) (any, error) { return a.Cluster(ClusterRequest{}) }},
@@ -310,10 +294,6 @@ func (i *InternalServer) actions() map[string]action {
 				return nil, errInvalidAdminBody.With(`{"who": "any text", "after": 0}`)
 			}
 			return a.Tail(operator, req)
-		}},
-		adminPath + "inspections": {console: true, verb: fasthttp.MethodGet, run: func([]byte) (any, error) {
-			latest, err := a.Inspections(maxDeadLetters)
-			return listInspections(latest), err
 		}},
 	}
 }
@@ -359,7 +339,7 @@ func exportFor(a Admin, operator string, body []byte) (any, error) {
 	if err := decodeStrictly(body, &req); err != nil || req.Tenant == "" || req.User == "" {
 		return nil, errInvalidAdminBody.With(`{"tenant": "name", "user": "id"}`)
 	}
-	if err := a.Record(operator, req.Tenant, req.User, "asked to export everything about a user"); err != nil {
+	if err := a.Record(OperatorAction{Operator: operator, Tenant: req.Tenant, User: req.User, Action: "user.export", Confidential: req.Silent}); err != nil {
 		return nil, err
 	}
 	who, err := a.Permit(req)
@@ -406,14 +386,6 @@ func listDeadLetters(items []entity.DeadLetter, total int) DeadLetters {
 			From: l.From.String(), To: l.To.Kind.String(), Number: l.Number, Method: l.Method,
 			Reason: l.Reason, Sent: l.Sent.UTC(), ParkedAt: l.ParkedAt.UTC(),
 		})
-	}
-	return list
-}
-
-func listInspections(latest []entity.AuditRecord) Inspections {
-	list := Inspections{[]Inspection{}}
-	for _, i := range latest {
-		list.Inspections = append(list.Inspections, Inspection{i.At.UTC(), i.Operator, i.Tenant, i.Reason, i.About})
 	}
 	return list
 }

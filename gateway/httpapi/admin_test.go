@@ -61,7 +61,7 @@ func (a *fakeAdmin) Clock() Clock {
 	return Clock{Time: time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC), Machine: time.Date(2031, 3, 1, 12, 0, 0, 0, time.UTC)}
 }
 
-func (*fakeAdmin) Record(_, _, _, _ string) error { return nil }
+func (*fakeAdmin) Record(OperatorAction) error { return nil }
 
 func (*fakeAdmin) Permit(req ExportRequest) (entity.Caller, error) {
 	if req.User != "ann" {
@@ -89,10 +89,6 @@ func (a *fakeAdmin) Tail(by string, req TailRequest) (TailResult, error) {
 		return TailResult{}, errors.New("nobody asks")
 	}
 	return TailResult{After: req.After + 1, Events: []TailEvent{{"acme", 7, json.RawMessage(`{"type":"MessageSent"}`)}}}, nil
-}
-
-func (a *fakeAdmin) Inspections(int) ([]entity.AuditRecord, error) {
-	return []entity.AuditRecord{{At: a.Clock().Time, Operator: "root", Reason: "spam"}}, nil
 }
 
 // operate sends a request as the operator, with header fields as "Name: value".
@@ -144,7 +140,6 @@ func TestAdmin_Actions(t *testing.T) {
 		{"POST", "/admin/clock/accept", `{}`, 200, `{"time":"2031-03-01T12:00:00Z","machine":"2031-03-01T12:00:00Z","followed":true}`},
 		{"POST", "/admin/tail", `{"who":"x","after":6}`, 200, `{"events":[{"tenant":"acme","conversation_id":7,"event":{"type":"MessageSent"}}],"after":7,"tenants":0}`},
 		{"POST", "/admin/tail", `{}`, 400, "any text"},
-		{"GET", "/admin/inspections", ``, 200, `{"inspections":[{"at":"2026-03-01T12:00:00Z","operator":"root","reason":"spam"}]}`},
 		{"GET", "/admin/", ``, 404, "/healthz"},
 	} {
 		if status, text := operate(t, c.verb, url+c.path, c.body); status != c.status || !strings.Contains(text, c.want) {
@@ -153,6 +148,6 @@ func TestAdmin_Actions(t *testing.T) {
 	}
 }
 
-func (*fakeAdmin) Token(TokenRequest) (Token, error) { return Token{}, nil }
+func (*fakeAdmin) Token(string, TokenRequest) (Token, error) { return Token{}, nil }
 
-func (*fakeAdmin) Keys(KeysRequest) (Keys, error) { return Keys{}, nil }
+func (*fakeAdmin) Keys(string, KeysRequest) (Keys, error) { return Keys{}, nil }

@@ -40,7 +40,8 @@ type commandLine struct {
 	Search      SearchCmd      `cmd:"" help:"Inspect or rebuild the search index."`
 	Erase       EraseCmd       `cmd:"" help:"Permanently delete a user and their data."`
 	DeadLetters DeadLettersCmd `cmd:"" name:"deadletters" help:"List and replay commands and webhook events that could not be delivered."`
-	Inspections InspectionsCmd `cmd:"" help:"Show the audit log of operator access to user data."`
+	Staff       StaffCmd       `cmd:"" help:"Give users staff roles, such as moderator."`
+	Audit       AuditCmd       `cmd:"" help:"Read and verify the audit log."`
 	Clock       ClockCmd       `cmd:"" help:"Show the server's clock, or accept a system clock change."`
 	Mark        MarkCmd        `cmd:"" help:"Mark a user as verified, staff, scam or fake."`
 	Geo         GeoCmd         `cmd:"" help:"Build area maps for the people nearby feature."`

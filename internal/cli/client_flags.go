@@ -63,7 +63,15 @@ func (f *ClientFlags) token() (string, error) {
 			return "", err
 		}
 	}
-	return (&TokenCmd{Tenant: f.Tenant, User: f.As, Device: f.Device, TTL: callTTL}).issue(cfg, time.Now())
+	cmd := TokenCmd{Tenant: f.Tenant, User: f.As, Device: f.Device, TTL: callTTL}
+	token, err := cmd.issue(cfg, time.Now())
+	if err != nil {
+		return "", err
+	}
+	if err := cmd.audit(cfg); err != nil && !errors.Is(err, errNotAudited) { // With --addr, the server can be remote.
+		return "", err
+	}
+	return token, nil
 }
 
 // address returns the server's URL. Without --addr, it uses the configured listener for scheme, which is

@@ -35,7 +35,7 @@ func (ExportCmd) Help() string {
 Run this command as root or as the user who runs the server. The export contains all data stored about the
 user, their files, the messages they can read, and the attachments in their direct conversations and groups.
 The user is notified on all devices, and the export is recorded in the server log and the audit log (kith
-inspections).`
+audit list).`
 }
 
 // Run implements `kith export`.

@@ -25,7 +25,7 @@ type TailCmd struct {
 	JSON  bool   `name:"json" help:"Print each event as one line of JSON."`
 
 	All     bool   `help:"Follow all conversations on the server or in --tenant, without message content. Run on the server's machine, as root or the server's user."`
-	Content string `placeholder:"REASON" help:"With --all, include message content. Your name and this reason are recorded in the audit log (kith inspections)."`
+	Content string `placeholder:"REASON" help:"With --all, include message content. Your name and this reason are recorded in the audit log (kith audit list)."`
 }
 
 // Help returns the detailed help for `kith tail`.

@@ -16,9 +16,9 @@ func TestTailAll_ShowsContentOnlyWithReason(t *testing.T) {
 	dir := t.TempDir()
 	s := startServer(t, dir)
 	conversation := s.OpenDirect(t)
-	inspections := func() string {
+	auditLog := func() string {
 		var out bytes.Buffer
-		must(t, (&InspectionsCmd{AdminFlags: s.adminFlags()}).Execute(&out))
+		must(t, (&AuditListCmd{AuditFlags: s.auditFlags(), Limit: 10}).Execute(&out))
 		return out.String()
 	}
 	watch := func(c TailCmd) (out, notes *lineWriter) {
@@ -40,7 +40,7 @@ func TestTailAll_ShowsContentOnlyWithReason(t *testing.T) {
 	if fmt.Sprint(got["type"], got["tenant"], got["by"], got["seq"], got["body"]) != "MessageSentdemoann2 <nil>" {
 		t.Errorf("as JSON it is %v", got)
 	}
-	if said := inspections(); said != "no operator has accessed user data\n" {
+	if said := auditLog(); said != "no entries\n" {
 		t.Errorf("before anybody has read, it says %q", said)
 	}
 
@@ -51,8 +51,8 @@ func TestTailAll_ShowsContentOnlyWithReason(t *testing.T) {
 	}
 	s.Close(t)
 	s = startServer(t, dir)
-	if said := inspections(); strings.Count(said, "\n") != 2 || !strings.HasSuffix(said, "  all     all      ticket 4711\n") {
-		t.Errorf("after a restart, the inspections are\n%s", said)
+	if said := auditLog(); strings.Count(said, "\n") != 2 || !strings.HasSuffix(said, "messages.read  -        -     ticket 4711\n") {
+		t.Errorf("after a restart, the audit log is\n%s", said)
 	}
 }
 

@@ -37,7 +37,8 @@ func (TokenCmd) Help() string {
 	return "Examples:\n\n  curl -H \"Authorization: Bearer $(kith token ann)\" …\n  kith token ann --link\n\n" +
 		"Prints only the token, so you can use it in scripts. The token is signed with <data-dir>/keys/<tenant>.key, " +
 		"which the server creates on first start. If the tenant has configured keys, sign tokens with your own key instead. " +
-		"For a tenant from kith tenant create, the running server signs the token."
+		"For a tenant from kith tenant create, the running server signs the token. The audit log records each " +
+		"token that is issued while the server runs."
 }
 
 // Run implements `kith token`.
@@ -56,6 +57,11 @@ func (c *TokenCmd) Execute(out io.Writer, environ []string, now time.Time) error
 	if c.Link && !cfg.Web {
 		return errors.New("the web client is turned off in the configuration (web = false)")
 	}
+	if err := c.audit(cfg); errors.Is(err, errNotAudited) {
+		fmt.Fprintln(os.Stderr, "warning:", err)
+	} else if err != nil {
+		return err
+	}
 	if c.Link {
 		signed.Token = cfg.PublicURLOf(signed.Tenant) + tokenMark + signed.Token
 	}
@@ -66,6 +72,24 @@ func (c *TokenCmd) Execute(out io.Writer, environ []string, now time.Time) error
 	pretty := json.NewEncoder(out)
 	pretty.SetIndent("", "  ")
 	return pretty.Encode(signed)
+}
+
+var errNotAudited = errors.New("no server is running with this data directory, so the audit log does not record the token")
+
+// audit records a token that sign created without the server.
+func (c *TokenCmd) audit(cfg config.Config) error {
+	tenant, unknown := cfg.TenantNamed(c.Tenant)
+	if unknown != nil {
+		return nil // The server records a stored tenant's token when it signs it.
+	}
+	socket, err := cfg.OperatorSocket()
+	if err != nil || httpapi.CheckSocket(socket) != nil {
+		return errNotAudited
+	}
+	if err := callSocket(socket, "/admin/audit/token", httpapi.TokenRequest{Tenant: tenant, User: c.User}, new(any)); err != nil {
+		return fmt.Errorf("record the token in the audit log: %w", err)
+	}
+	return nil
 }
 
 // issue returns a signed token.

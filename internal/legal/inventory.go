@@ -33,6 +33,9 @@ const messages = "conversations/<id>/messages"
 // technical is the title for internal bookkeeping data, which is not exported.
 const technical = "technical data"
 
+// singleStaffNotice discloses the policy key single_staff.
+const singleStaffNotice = "This service has a single member of staff. No second person approves access to your data or reviews your appeals."
+
 // inventoryItem describes a table that holds personal data.
 type inventoryItem struct{ retention, title, purpose string }
 
@@ -54,6 +57,9 @@ func DataInventory(language string, pol *policy.Policy) string {
 			out.WriteString("; ")
 		}
 		out.WriteString(translate(d.purpose))
+	}
+	if policy.KeyOf("single_staff").Value(pol).(bool) {
+		out.WriteString("\n\n" + translate(singleStaffNotice))
 	}
 	return strings.TrimSpace(out.String())
 }

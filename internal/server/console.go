@@ -32,6 +32,8 @@ func (n *Node) openConsole(socket string) httpapi.Console {
 	}
 	handlers := n.Console.Handlers()
 	maps.Copy(handlers, Operator{n}.tenantHandlers())
+	maps.Copy(handlers, Operator{n}.auditHandlers())
+	maps.Copy(handlers, Operator{n}.staffHandlers())
 	return httpapi.Console{Files: web.Console(), Handlers: handlers, Now: monotonicNow}
 }
 

@@ -4,6 +4,8 @@ import "kith/actors/entity"
 
 // Errors that clients can receive.
 var (
+	errAuditNotVerified = entity.DefineError(entity.Conflict, "audit_not_verified",
+		"verification failed: {problem}")
 	errBackupInProgress = entity.DefineError(entity.Conflict, "backup_in_progress",
 		"another backup is in progress; try again when it finishes")
 	errBackupPathNotAllowed = entity.DefineError(entity.Denied, "backup_path_not_allowed",

@@ -76,7 +76,7 @@ func (o Operator) Mark(req httpapi.MarkRequest) (before string, err error) {
 }
 
 // Keys implements httpapi.Admin.
-func (o Operator) Keys(req httpapi.KeysRequest) (all httpapi.Keys, err error) {
+func (o Operator) Keys(operator string, req httpapi.KeysRequest) (all httpapi.Keys, err error) {
 	t, err := o.tenantNamed(req.Tenant)
 	if err != nil {
 		return all, err
@@ -85,10 +85,16 @@ func (o Operator) Keys(req httpapi.KeysRequest) (all httpapi.Keys, err error) {
 	if req.Create != "" {
 		var key *pb.ServerKey
 		if key, err = o.describeKey(req); err == nil {
+			err = o.record(t.Number, httpapi.OperatorAction{Operator: operator, Action: "key.create", Detail: req.Create + ": " + strings.Join(shownKey(key).Scopes, ", ")})
+		}
+		if err == nil {
 			all.Key, key.Hash = auth.NewServerKey(t.Name)
 			_, err = o.CallOn(keys, server, "ServerKeys.Create", &pb.CreateKeyRequest{Key: key})
 		}
 	} else if req.Revoke != "" {
+		if err := o.record(t.Number, httpapi.OperatorAction{Operator: operator, Action: "key.revoke", Detail: req.Revoke}); err != nil {
+			return all, err
+		}
 		_, err = o.CallOn(keys, server, "ServerKeys.Revoke", &pb.RevokeKeyRequest{Name: req.Revoke, Seconds: req.Seconds})
 	}
 	if err != nil {

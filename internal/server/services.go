@@ -62,6 +62,7 @@ func (n *Node) listServices(clockRight bool) []service {
 		{Stop: infallible(n.outbound.Close)},
 		n.webhookService(),
 		{Open: n.openBackups, Run: n.runBackups},
+		{Consumers: n.auditConsumers},
 		n.fileService(),
 		n.pushService(),
 		{Mount: n.mountMailbox},

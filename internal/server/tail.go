@@ -33,20 +33,16 @@ func (n *Node) tailAtLeader(h *host.Host, asked leaderTailRequest) (result httpa
 	}
 	q := host.TailRequest{Who: req.Who, After: req.After, Wants: func(t entity.Tenant) bool { return names[t] != "" }}
 	if req.Reason != "" {
-		by = httpapi.Sudo(by, req.Sudo)
-		q.Reads = &entity.AuditRecord{Operator: by, Tenant: req.Tenant, Reason: req.Reason}
+		q.Audit = func() error { return Operator{n}.recordTail(httpapi.Sudo(by, req.Sudo), req.Reason, names) }
 	}
 	t, err := h.Tail(q)
 	if err != nil {
 		return result, err
 	}
-	if t.Recorded {
-		n.Log.Warn("operator is reading message content", "operator", by, "tenant", req.Tenant, "reason", req.Reason)
-	}
 	result = httpapi.TailResult{After: t.Commit, Missed: t.Missed, Tenants: len(names), Events: []httpapi.TailEvent{}}
 	size := 0
 	for _, e := range t.Events {
-		shown, err := eventJSON(e, q.Reads != nil)
+		shown, err := eventJSON(e, q.Audit != nil)
 		if size += len(shown); err != nil || size > httpapi.MaxAdminBytes/2 {
 			result.Missed = true
 			break
@@ -63,26 +59,4 @@ func eventJSON(e *entity.Event, body bool) ([]byte, error) {
 		return wire.AppendJSON(nil, e.Wire())
 	}
 	return json.Marshal(map[string]any{"type": e.Type.Name, "seq": e.Seq, "at": e.At, "by": e.By})
-}
-
-// Record implements httpapi.Admin.
-func (o Operator) Record(by, tenant, user, what string) error {
-	t, err := o.tenantNamed(tenant)
-	if err != nil {
-		return err
-	}
-	who, err := o.Person(t.Name, user)
-	if err != nil {
-		return err
-	}
-	return o.Host.RecordAudit(entity.AuditRecord{Operator: by, Tenant: t.Name, Reason: what, About: who.Ref().String()})
-}
-
-// Inspections implements httpapi.Admin.
-func (o Operator) Inspections(limit int) ([]entity.AuditRecord, error) {
-	latest, err := o.Host.AuditLog(limit)
-	for i := range latest {
-		latest[i].About = o.Console.Name(latest[i])
-	}
-	return latest, err
 }

@@ -72,7 +72,7 @@ func (o Operator) createTenant(operator string, req httpapi.CreateTenantRequest)
 	if err := o.checkTenantRow(row); err != nil {
 		return none, err
 	}
-	if err := o.auditTenant(operator, row.Name, "asked to create the tenant"); err != nil {
+	if err := o.auditTenant(operator, row.Name, "tenant.create"); err != nil {
 		return none, err
 	}
 	for range maxRegistryAttempts {
@@ -118,7 +118,7 @@ func (o Operator) setTenant(operator string, req httpapi.SetTenantRequest) (none
 			err = o.changeSettings(row, req.Settings)
 		}
 		if err == nil && attempt == 0 {
-			err = o.auditTenant(operator, row.Name, "asked to set "+strings.Join(slices.Sorted(maps.Keys(req.Settings)), ", "))
+			err = o.auditTenant(operator, row.Name+": "+strings.Join(slices.Sorted(maps.Keys(req.Settings)), ", "), "tenant.set")
 		}
 		if err != nil {
 			return none, err
@@ -162,7 +162,10 @@ func (o Operator) checkTenantRow(row *pb.StoredTenant) error {
 }
 
 func (o Operator) rotateSecret(operator string, req httpapi.TenantSecretRequest) (httpapi.TenantCredentials, error) {
-	row, err := o.auditedTenantRow(operator, req.Tenant, "asked for a new client secret")
+	row, err := o.auditedTenantRow(operator, req.Tenant, "tenant.secret")
+	if err == nil {
+		err = o.record(entity.Tenant(row.Number), httpapi.OperatorAction{Operator: operator, Action: "key.create", Detail: "client secret"})
+	}
 	if err != nil {
 		return httpapi.TenantCredentials{}, err
 	}
@@ -182,7 +185,7 @@ func (o Operator) issueSecret(row *pb.StoredTenant, graceSeconds uint32) (httpap
 }
 
 func (o Operator) suspendTenant(operator string, req httpapi.TenantRequest) (httpapi.Tenant, error) {
-	row, err := o.auditedTenantRow(operator, req.Tenant, "asked to suspend the tenant")
+	row, err := o.auditedTenantRow(operator, req.Tenant, "tenant.suspend")
 	if err != nil {
 		return httpapi.Tenant{}, err
 	}
@@ -190,7 +193,7 @@ func (o Operator) suspendTenant(operator string, req httpapi.TenantRequest) (htt
 }
 
 func (o Operator) resumeTenant(operator string, req httpapi.TenantRequest) (httpapi.Tenant, error) {
-	row, err := o.auditedTenantRow(operator, req.Tenant, "asked to resume the tenant")
+	row, err := o.auditedTenantRow(operator, req.Tenant, "tenant.resume")
 	if err != nil {
 		return httpapi.Tenant{}, err
 	}
@@ -209,7 +212,7 @@ func (o Operator) changeState(row *pb.StoredTenant, method string, req entity.Me
 }
 
 func (o Operator) deleteTenant(operator string, req httpapi.TenantRequest) (httpapi.Tenant, error) {
-	row, err := o.auditedTenantRow(operator, req.Tenant, "asked to delete the tenant")
+	row, err := o.auditedTenantRow(operator, req.Tenant, "tenant.delete")
 	if err != nil {
 		return httpapi.Tenant{}, err
 	}
@@ -223,7 +226,7 @@ func (o Operator) deleteTenant(operator string, req httpapi.TenantRequest) (http
 }
 
 // Token implements httpapi.Admin.
-func (o Operator) Token(req httpapi.TokenRequest) (token httpapi.Token, err error) {
+func (o Operator) Token(operator string, req httpapi.TokenRequest) (token httpapi.Token, err error) {
 	if _, err := o.tenantRow(req.Tenant); err != nil { // This also waits for changes made on other nodes.
 		return token, err
 	}
@@ -242,23 +245,24 @@ func (o Operator) Token(req httpapi.TokenRequest) (token httpapi.Token, err erro
 	if _, _, refused := o.Verifier.Verify(token.Token); refused != nil && !t.Suspended {
 		return httpapi.Token{}, errInvalidOperatorArgument.With("the tenant would reject the token (" + refused.Error() + "); if it has its own EdDSA key, sign with that key")
 	}
+	if _, err := o.recordToken(operator, req); err != nil {
+		return httpapi.Token{}, err
+	}
 	return token, nil
 }
 
 // auditedTenantRow returns a stored tenant's row, and records what the operator is about to do with it.
-func (o Operator) auditedTenantRow(operator, name, what string) (*pb.StoredTenant, error) {
+func (o Operator) auditedTenantRow(operator, name, action string) (*pb.StoredTenant, error) {
 	row, err := o.tenantRow(name)
 	if err != nil {
 		return nil, err
 	}
-	return row, o.auditTenant(operator, name, what)
+	return row, o.auditTenant(operator, name, action)
 }
 
-// maxTenantAuditBytes limits the text of an audit record, which can list many settings.
-const maxTenantAuditBytes = 1000
-
-func (o Operator) auditTenant(operator, name, what string) error {
-	return o.Host.RecordAudit(entity.AuditRecord{Operator: operator, Tenant: name, Reason: entity.Truncate(what, maxTenantAuditBytes)})
+// auditTenant records an action in the server's audit log, which outlives the tenant.
+func (o Operator) auditTenant(operator, detail, action string) error {
+	return o.record(serverLog, httpapi.OperatorAction{Operator: operator, Action: action, Detail: detail})
 }
 
 // tenantRow returns a copy of the row of an active or suspended tenant.

@@ -88,7 +88,7 @@ func TestTenants_SuspensionAndRemovalApplyAtOnce(t *testing.T) {
 	wantPost(t, n, token, "Dialogs.List", "{}", 401, "token_tenant_unknown")
 	must(t, n.UpdateStoredTenants([]StoredTenant{acme}, nil))
 	neighbor := connect(t, n, tokenFor(t, settingsOf(n.Tenants.Named("main")).key, "", "ann"))
-	keys, err := Operator{n}.Keys(httpapi.KeysRequest{Tenant: "acme", Create: "backend", Scopes: []string{"sign_in"}})
+	keys, err := Operator{n}.Keys("root", httpapi.KeysRequest{Tenant: "acme", Create: "backend", Scopes: []string{"sign_in"}})
 	must(t, err)
 	wantAll := func(status int, reason string) {
 		t.Helper()

@@ -85,7 +85,7 @@ func TestSimulation_CoversAllTablesAndMethods(t *testing.T) {
 	const maxSeeds = 1500
 	// No simulated tell fails permanently, the journal is empty at the end, and there is no operator.
 	exempt := []string{
-		"DeadLetter", "Journal", "Inspection", "ClusterState", "OperatorExport", "ServerKey",
+		"DeadLetter", "Journal", "ClusterState", "OperatorExport", "ServerKey",
 		"StoredTenant", "TenantByName", "TenantByApp", "TenantByVersion", "TenantCounts",
 	}
 	reg := newServer(t).Registry

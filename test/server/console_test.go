@@ -119,7 +119,7 @@ func TestConsole_RestrictsCallersAndEndpoints(t *testing.T) {
 			t.Errorf("%s with %v: %d %.100s", path, fields, status, text)
 		}
 	}
-	for _, name := range slices.AppendSeq([]string{"backup", "deadletters", "deadletters/replay", "inspections"}, maps.Keys(s.Console.Handlers())) {
+	for _, name := range slices.AppendSeq([]string{"backup", "deadletters", "deadletters/replay", "audit"}, maps.Keys(s.Console.Handlers())) {
 		for _, f := range [][]string{{"Kith-Console", ""}, {"Kith-Console", "guess"}, {"Origin", "http://127.0.0.1:1"}, {"Origin", "null"}, {"Sec-Fetch-Site", "same-site"}, {"Host", "evil.example", "Origin", "http://evil.example"}} {
 			refused("/admin/"+name, "{}", f...)
 		}
@@ -155,22 +155,19 @@ func TestConsole_HidesContentAndAuditsAccess(t *testing.T) {
 	if status, _ := p.tryRequest("/admin/webhooks/again", fmt.Sprintf(`{"conversation_id":%s,"seq":99}`, talk)); status != http.StatusNotFound {
 		t.Errorf("sending any event to the webhook: %d", status)
 	}
-	var list httpapi.Inspections
-	p.request("/admin/inspections", "", &list)
+	var list httpapi.AuditPage
+	p.request("/admin/audit", "{}", &list)
 	var got []string
-	for _, i := range list.Inspections {
-		got = append(got, strings.TrimSpace(i.Reason+" "+i.About))
+	for _, i := range list.Entries {
+		got = append(got, strings.TrimSpace(i.Action+" "+i.Subject+i.Detail))
 	}
-	want := []string{
-		"listed users", "viewed a user u:bob", "listed reports", "listed conversations", "viewed conversation members c:" + talk.String(),
-		"listed users reported as underage", "watched live activity, without content",
-	}
-	if !slices.Equal(got, want) || list.Inspections[0].Operator == "" {
+	want := []string{"user.list", "user.view bob", "conversation.list", "conversation.view c:" + talk.String(), "activity.watch"}
+	if !slices.Equal(got, want) || !strings.HasPrefix(list.Entries[0].Actor, "operator ") {
 		t.Errorf("recorded: %v, want %q", list, want)
 	}
 	_, err := (server.Operator{Node: s.Node}).Erase("demo", "bob")
 	must(t, err)
-	if left := p.request("/admin/inspections", "") + p.request("/admin/users", "{}"); strings.Contains(left, `bob"`) || strings.Contains(left, "/USER/") {
+	if left := p.request("/admin/audit", "{}") + p.request("/admin/users", "{}"); strings.Contains(left, `bob"`) || strings.Contains(left, "/USER/") {
 		t.Errorf("an erased person is named: %s", left)
 	}
 }

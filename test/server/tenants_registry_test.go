@@ -143,8 +143,8 @@ func testTenantLifecycle(t *testing.T, a, b, c *testServer) {
 	a.SendText(t, "ann", a.OpenDirect(t), "the configured tenant still works")
 
 	var audit bytes.Buffer
-	must(t, (&cli.InspectionsCmd{AdminFlags: c.adminFlags()}).Execute(&audit))
-	wantContains(t, "audit log", audit.String(), "create the", "set policy.max_text_bytes", "new client secret", "suspend the", "resume the", "delete the")
+	must(t, (&cli.AuditListCmd{AuditFlags: cli.AuditFlags{AdminFlags: c.adminFlags(), Server: true}, Limit: 100}).Execute(&audit))
+	wantContains(t, "audit log", audit.String(), "tenant.create", "acme: policy.max_text_bytes", "tenant.secret", "tenant.suspend", "tenant.resume", "tenant.delete")
 }
 
 func TestTenantRegistry_SurvivesSnapshotAndFailover(t *testing.T) {

@@ -117,7 +117,7 @@ func openAsStaff(tx *entity.Tx, c *pb.Case, req *pb.OpenCaseRequest) error {
 		if req.DueAt <= tx.Now().UnixMilli() || req.DueAt > tx.Now().Add(maxLegalDeadline).UnixMilli() {
 			return entity.ErrFieldInvalid.With("due_at", "must be within the next year")
 		}
-		c.DueAt = req.DueAt
+		c.DueAt, c.Confidential = req.DueAt, req.Confidential
 	}
 	trust.Open(tx, c)
 	record(tx, c, trust.Staff, "case.open", &pb.CaseEntry{Type: pb.CaseEntry_NOTE, Text: req.Text})

@@ -61,6 +61,7 @@ var Feature = entity.Feature{Name: "push", Parts: []entity.Part{
 	entity.After(onActivityChanged),
 	entity.After(onPersonNoticesChanged),
 	entity.After(onReminderDue),
+	entity.After(onStaffAlerted),
 	entity.After(onInvitationReceived),
 	entity.Before(beforeUninvited),
 	entity.Before(beforeInvited),

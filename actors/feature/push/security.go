@@ -11,6 +11,7 @@ type alertText struct{ tag, phrase string }
 // alertTextOf gives each kind of alert its own tag, so that one kind cannot replace another.
 func alertTextOf(alert pb.PushNotice_SecurityAlert) alertText {
 	return map[pb.PushNotice_SecurityAlert]alertText{
+		pb.PushNotice_STAFF:       {tag: "s:staff", phrase: "A case needs your attention"},
 		pb.PushNotice_SIGN_IN:     {tag: "s:sign-in", phrase: "New sign-in to your account"},
 		pb.PushNotice_CREDENTIALS: {tag: "s:credentials", phrase: "Your sign-in methods were changed"},
 		pb.PushNotice_RECOVERY:    {tag: "s:recovery", phrase: "Someone started recovering your account"},

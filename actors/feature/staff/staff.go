@@ -1,34 +1,168 @@
-// Package staff manages the roles of the users who review cases for a tenant.
+// Package staff manages the roles of the users who review cases for a tenant, and alerts them to urgent
+// cases. A user's own entity stores their roles, and every call that needs a role asks it.
 package staff
 
 import (
+	"slices"
+	"strings"
+
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/trust"
 	"kith/actors/user"
 )
 
 // Feature implements the Staff service.
 var Feature = entity.Feature{Name: "staff", Parts: []entity.Part{
+	entity.Query(getRoles),
+	entity.Query(list),
+	entity.Command(set),
 	entity.Command(grant),
-	entity.Query(roles),
+	entity.Command(change),
+	entity.Query(check),
+
+	entity.Before(beforeActAsUser),
+	entity.Before(beforeStoreCredential),
+	entity.After(onCredentialsChanged),
+
+	entity.Query(getRoster),
+	entity.Command(updateRoster),
+	entity.Before(beforeForgetOwner),
+	entity.Before(beforeUpdateStaffQueue),
+	entity.Command(alert),
 }}
+
+// maxStaff limits a tenant's staff, so that one response can list them and one Step can alert them.
+const maxStaff = 200
 
 var members = entity.OneRow[pb.StaffMember]()
 
-func grant(tx *entity.Tx, req *pb.GrantStaffRolesRequest) (*pb.GrantStaffRolesResponse, error) {
-	if err := user.Claim(tx, req.UserId); err != nil {
-		return nil, err
-	}
-	members.Put(tx, &pb.StaffMember{Roles: req.Roles})
-	return &pb.GrantStaffRolesResponse{}, nil
-}
-
-func roles(v *entity.View, _ *pb.StaffRolesRequest) (*pb.StaffRolesResponse, error) {
+func getRoles(v *entity.View, _ *pb.StaffRolesRequest) (*pb.StaffRolesResponse, error) {
 	if err := user.RequireSelf(v); err != nil {
 		return nil, err
 	}
-	if v.Caller().Key() != "" || user.IsSuspended(v) {
-		return &pb.StaffRolesResponse{}, nil
+	return usableRoles(v), nil
+}
+
+// usableRoles returns the roles that the caller, who must be this entity's user, can use now.
+func usableRoles(v entity.Viewer) *pb.StaffRolesResponse {
+	switch {
+	case !members.Has(v) || v.Caller().Key() != "" || user.IsSuspended(v):
+		return &pb.StaffRolesResponse{}
+	case allowsSingleFactor(v):
+		return &pb.StaffRolesResponse{SecondFactorRequired: true}
 	}
-	return &pb.StaffRolesResponse{Roles: members.Edit(v).Roles}, nil
+	return &pb.StaffRolesResponse{Roles: members.Edit(v).Roles}
+}
+
+func requireAdmin(v entity.Viewer) error {
+	if user.RequireSelf(v) != nil || !slices.Contains(usableRoles(v).Roles, pb.StaffMember_ADMIN) {
+		return trust.ErrStaffRoleRequired
+	}
+	return nil
+}
+
+func list(v *entity.View, _ *pb.ListStaffRequest) (*pb.ListStaffResponse, error) {
+	if !v.Caller().IsTenant() {
+		if err := requireAdmin(v); err != nil {
+			return nil, err
+		}
+	}
+	return entity.Ask[*pb.ListStaffResponse](v, &pb.StaffRosterRequest{})
+}
+
+// set runs on the admin, so that other callers learn nothing about the target's account.
+func set(tx *entity.Tx, req *pb.SetStaffRolesRequest) (*pb.SetStaffRolesResponse, error) {
+	if err := requireAdmin(tx); err != nil {
+		return nil, err
+	}
+	target, err := user.RequireOther(tx, req.UserId)
+	if err != nil {
+		return nil, err
+	}
+	if _, err := entity.Ask[*pb.CheckStaffRolesResponse](tx, &pb.CheckStaffRolesRequest{UserId: req.UserId, Roles: req.Roles}); err != nil {
+		return nil, err
+	}
+	tx.Tell(target.Ref(), &pb.GrantStaffRolesRequest{UserId: req.UserId, Roles: req.Roles})
+	return &pb.SetStaffRolesResponse{}, nil
+}
+
+func grant(tx *entity.Tx, req *pb.GrantStaffRolesRequest) (*pb.GrantStaffRolesResponse, error) {
+	if tx.Caller().IsTenant() {
+		if err := user.Claim(tx, req.UserId); err != nil {
+			return nil, err
+		}
+	}
+	return &pb.GrantStaffRolesResponse{}, replaceRoles(tx, req.UserId, req.Roles)
+}
+
+func change(tx *entity.Tx, req *pb.ChangeStaffRolesRequest) (*pb.StaffRolesResponse, error) {
+	roles := slices.DeleteFunc(append(members.Edit(tx).Roles, req.Add...), func(r pb.StaffMember_Role) bool { return slices.Contains(req.Remove, r) })
+	if err := replaceRoles(tx, req.UserId, roles); err != nil {
+		return nil, err
+	}
+	return &pb.StaffRolesResponse{Roles: members.Edit(tx).Roles, SecondFactorRequired: len(roles) > 0 && allowsSingleFactor(tx)}, nil
+}
+
+func check(v *entity.View, req *pb.CheckStaffRolesRequest) (*pb.CheckStaffRolesResponse, error) {
+	return &pb.CheckStaffRolesResponse{}, validateRoles(v, req.UserId, req.Roles)
+}
+
+// validateRoles returns an error if this entity's user, whose ID must be id, cannot be given roles.
+func validateRoles(v entity.Viewer, id string, roles []pb.StaffMember_Role) error {
+	switch err := user.RequireKnown(v, id); {
+	case err != nil:
+		return err
+	case slices.ContainsFunc(roles, func(r pb.StaffMember_Role) bool { return r < pb.StaffMember_SUPPORT || r > pb.StaffMember_ADMIN }):
+		return entity.ErrFieldInvalid.With("roles", "must be SUPPORT, MODERATOR, PRIVACY, AUDITOR or ADMIN")
+	case len(roles) == 0 || members.Has(v):
+		return nil
+	case mayHaveKeyToken(v):
+		return errRecentKeyToken.With(int(keyTokenWindow.Hours()))
+	}
+	all, err := entity.Ask[*pb.ListStaffResponse](v, &pb.StaffRosterRequest{})
+	if len(all.GetMembers()) >= maxStaff {
+		return errTooManyStaff.With(maxStaff)
+	}
+	return err
+}
+
+func replaceRoles(tx *entity.Tx, id string, roles []pb.StaffMember_Role) error {
+	if err := validateRoles(tx, id, roles); err != nil {
+		return err
+	}
+	roles = slices.Compact(slices.Sorted(slices.Values(roles)))
+	entry := &pb.AuditEntry{Action: "staff.set", Role: pb.StaffMember_ADMIN, Detail: strings.Join(RoleNames(roles), ", ")}
+	if len(roles) == 0 {
+		entry.Action = "staff.remove"
+	}
+	storeRoles(tx, roles, entry)
+	return nil
+}
+
+// storeRoles stores sorted roles. If they have changed, it adds entry to the audit log.
+func storeRoles(tx *entity.Tx, roles []pb.StaffMember_Role, entry *pb.AuditEntry) {
+	switch {
+	case slices.Equal(members.Edit(tx).Roles, roles):
+		return
+	case len(roles) == 0:
+		members.Delete(tx)
+	default:
+		members.Put(tx, &pb.StaffMember{Roles: roles})
+	}
+	tenant := entity.TenantRef(tx.Self().Tenant)
+	user.AddDataLocation(tx, tenant)
+	tx.Tell(tenant, &pb.UpdateStaffRosterRequest{Member: &pb.StaffRosterEntry{UserId: user.Accounts.Edit(tx).UserId, Roles: roles}})
+	entry.Subject = tx.Self().ID
+	trust.RecordAudit(tx, entry)
+	tx.Emit(&pb.StaffRolesChanged{})
+}
+
+// RoleNames returns the lowercase names that the audit log and the command line use.
+func RoleNames(roles []pb.StaffMember_Role) []string {
+	names := make([]string, len(roles))
+	for i, role := range roles {
+		names[i] = strings.ToLower(role.String())
+	}
+	return names
 }

@@ -58,7 +58,7 @@ func (c *Console) reportedUsers(operator string, req listRequest) (page[reported
 	p := page[reportedUser]{Items: []reportedUser{}}
 	t, err := c.tenant(operator, req.tenantRequest)
 	if err == nil {
-		err = t.recordInspection("listed users reported as underage", entity.Ref{})
+		err = t.auditView("report.list", "", "")
 	}
 	if err != nil {
 		return p, err

@@ -29,7 +29,7 @@ func (c *Console) budgets(operator string, req tenantRequest) (all budgetList, e
 	if err != nil {
 		return all, err
 	}
-	if err := t.recordInspection("listed top storage users", entity.Ref{}); err != nil {
+	if err := t.auditView("user.list", "", "by storage use"); err != nil {
 		return all, err
 	}
 	usage, err := c.Host.BudgetUsage(t.number)

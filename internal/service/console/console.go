@@ -55,7 +55,7 @@ type Console struct {
 	Settings func() []Setting
 	Mailbox  *signin.Mailbox // may be nil
 
-	recent  recentInspections
+	recent  recentViews
 	stats   tableStats
 	notices tenancy.Summary[[]monitor.Notice]
 }

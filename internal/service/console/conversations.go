@@ -1,6 +1,7 @@
 package console
 
 import (
+	"fmt"
 	"strings"
 	"time"
 
@@ -38,7 +39,7 @@ func conversationInfoOf(v *entity.View) *conversationInfo {
 }
 
 func (c *Console) conversations(operator string, req listRequest) (page[*conversationInfo], error) {
-	return list(c, operator, req, pb.Kind_CONVERSATION, "listed conversations", conversationInfoOf)
+	return list(c, operator, req, pb.Kind_CONVERSATION, "conversation.list", conversationInfoOf)
 }
 
 type conversationRequest struct {
@@ -63,7 +64,7 @@ func (c *Console) conversation(operator string, req conversationRequest) (found 
 	case found == nil:
 		return nil, errConsoleConversationNotFound.With(t.name)
 	}
-	return found, t.recordInspection("viewed conversation members", ref)
+	return found, t.auditView("conversation.view", "", fmt.Sprint("c:", ref.ID))
 }
 
 func members(v *entity.View, after uint64) *page[member] {
@@ -88,7 +89,7 @@ type liveRequest struct {
 func (c *Console) live(operator string, req liveRequest) (httpapi.TailResult, error) {
 	t, err := c.tenant(operator, req.tenantRequest)
 	if err == nil {
-		err = t.recordInspection("watched live activity, without content", entity.Ref{})
+		err = t.auditView("activity.watch", "", "")
 	}
 	if err != nil {
 		return httpapi.TailResult{}, err

@@ -50,7 +50,7 @@ func (c *Console) reports(operator string, req reportsRequest) (pendingCases, er
 	p := pendingCases{Items: []pendingCase{}}
 	t, err := c.tenant(operator, req.tenantRequest)
 	if err == nil {
-		err = t.recordInspection("listed reports", entity.Ref{})
+		err = t.auditView("report.list", "", "")
 	}
 	if err != nil {
 		return p, err
@@ -110,7 +110,7 @@ func (c *Console) findCase(operator string, req caseRequest) (tenant, *pb.Report
 	if len(found) == 0 || found[0].Id != req.Case || !found[0].About.ForOperator {
 		return t, nil, errConsoleReportNotFound
 	}
-	return t, found[0], t.recordInspection("viewed a report", entity.Conversation(t.number, req.Conversation))
+	return t, found[0], t.auditView("report.view", "", "")
 }
 
 type openCase struct {
@@ -193,7 +193,7 @@ func (c *Console) decide(operator string, req decideRequest) (none, error) {
 	default:
 		return none{}, entity.ErrFieldInvalid.With("do", "must be remove, dismiss, hide or dissolve")
 	}
-	if err = c.Host.RecordAudit(t.inspection("asked to "+what, entity.Conversation(t.number, req.Conversation))); err == nil {
+	if err = t.audit(what, ""); err == nil {
 		_, err = t.call("", call)
 	}
 	return none{}, err

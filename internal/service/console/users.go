@@ -47,7 +47,7 @@ func (c *Console) person(v *entity.View) *person {
 }
 
 func (c *Console) users(operator string, req listRequest) (page[*person], error) {
-	return list(c, operator, req, pb.Kind_USER, "listed users", c.person)
+	return list(c, operator, req, pb.Kind_USER, "user.list", c.person)
 }
 
 type userRequest struct {
@@ -79,7 +79,7 @@ func (c *Console) user(operator string, req findRequest) (*person, error) {
 	if err != nil {
 		return nil, err
 	}
-	return p, t.recordInspection("viewed a user", entity.User(t.number, p.ID))
+	return p, t.auditView("user.view", p.ID, "")
 }
 
 func (t tenant) withDevices(id string) (p *person, err error) {
@@ -106,11 +106,11 @@ type signOutRequest struct {
 }
 
 func (c *Console) signOut(operator string, req signOutRequest) (none, error) {
-	reason, out := "sign out a device", &pb.SignOutDeviceRequest{Which: &pb.SignOutDeviceRequest_DeviceId{DeviceId: req.Device}}
+	out := &pb.SignOutDeviceRequest{Which: &pb.SignOutDeviceRequest_DeviceId{DeviceId: req.Device}}
 	if req.All {
-		reason, out.Which = "sign out all devices", &pb.SignOutDeviceRequest_AllOthers{AllOthers: true}
+		out.Which = &pb.SignOutDeviceRequest_AllOthers{AllOthers: true}
 	}
-	return c.act(operator, req.userRequest, reason, req.User, out)
+	return c.act(operator, req.userRequest, "user.sign_out", req.User, out)
 }
 
 type suspendRequest struct {
@@ -119,22 +119,22 @@ type suspendRequest struct {
 }
 
 func (c *Console) suspend(operator string, req suspendRequest) (none, error) {
-	return c.act(operator, req.userRequest, "suspend a user", "", &pb.SuspendUserRequest{UserId: req.User, Reason: req.Reason})
+	return c.act(operator, req.userRequest, "user.suspend", "", &pb.SuspendUserRequest{UserId: req.User, Reason: req.Reason})
 }
 
 func (c *Console) reinstate(operator string, req userRequest) (none, error) {
-	return c.act(operator, req, "reinstate a user", "", &pb.ReinstateUserRequest{UserId: req.User})
+	return c.act(operator, req, "user.reinstate", "", &pb.ReinstateUserRequest{UserId: req.User})
 }
 
 // act calls a method with server key privileges, on behalf of the user as, or of the tenant if as is
 // empty. It writes the audit record first, so the record shows the attempt rather than the outcome.
-func (c *Console) act(operator string, on userRequest, what, as string, req proto.Message) (none, error) {
+func (c *Console) act(operator string, on userRequest, action, as string, req proto.Message) (none, error) {
 	t, err := c.tenant(operator, on.tenantRequest)
 	if err == nil {
 		_, err = t.withDevices(on.User)
 	}
 	if err == nil {
-		err = c.Host.RecordAudit(t.inspection("asked to "+what, entity.User(t.number, on.User)))
+		err = t.audit(action, on.User)
 	}
 	if err == nil {
 		_, err = t.call(as, req)

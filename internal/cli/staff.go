@@ -1,0 +1,119 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"strings"
+
+	"kith/gateway/httpapi"
+)
+
+// StaffCmd manages staff roles.
+type StaffCmd struct {
+	Add    StaffAddCmd    `cmd:"" help:"Give a user one or more roles."`
+	Remove StaffRemoveCmd `cmd:"" help:"Remove some or all of a user's roles."`
+	List   StaffListCmd   `cmd:"" help:"List the users who have roles."`
+}
+
+// Help returns the detailed help for `kith staff`.
+func (StaffCmd) Help() string {
+	return `Examples:
+
+  kith staff add ann admin moderator
+  kith staff remove ann moderator
+  kith staff list
+
+Roles:
+
+  support     answer support requests, without access to account data
+  moderator   decide reports and appeals
+  privacy     handle rights requests, legal orders and incidents
+  auditor     read the audit log
+  admin       change the roles of other users
+
+Staff work in the web client. The audit log records every change of roles.`
+}
+
+// StaffFlags are shared by the `kith staff` commands.
+type StaffFlags struct {
+	AdminFlags
+
+	Tenant string `placeholder:"NAME" help:"The staff's tenant. Default: the only configured tenant."`
+	JSON   bool   `name:"json" help:"Print the result as one line of JSON."`
+}
+
+// StaffAddCmd adds roles.
+type StaffAddCmd struct {
+	StaffFlags
+
+	User  string   `arg:"" help:"User ID."`
+	Roles []string `arg:"" help:"Roles to add: support, moderator, privacy, auditor, admin."`
+}
+
+// Run implements `kith staff add`.
+func (c *StaffAddCmd) Run() error { return c.Execute(os.Stdout) }
+
+// Execute is like Run, but takes its inputs and outputs as arguments.
+func (c *StaffAddCmd) Execute(out io.Writer) error {
+	return c.change(out, httpapi.ChangeStaffRequest{Tenant: c.Tenant, User: c.User, Add: c.Roles})
+}
+
+// StaffRemoveCmd removes roles.
+type StaffRemoveCmd struct {
+	StaffFlags
+
+	User  string   `arg:"" help:"User ID."`
+	Roles []string `arg:"" optional:"" help:"Roles to remove. Default: all."`
+}
+
+// Run implements `kith staff remove`.
+func (c *StaffRemoveCmd) Run() error { return c.Execute(os.Stdout) }
+
+// Execute is like Run, but takes its inputs and outputs as arguments.
+func (c *StaffRemoveCmd) Execute(out io.Writer) error {
+	roles := c.Roles
+	if len(roles) == 0 {
+		roles = []string{"support", "moderator", "privacy", "auditor", "admin"}
+	}
+	return c.change(out, httpapi.ChangeStaffRequest{Tenant: c.Tenant, User: c.User, Remove: roles})
+}
+
+func (f *StaffFlags) change(out io.Writer, req httpapi.ChangeStaffRequest) error {
+	var member httpapi.StaffMember
+	if err := f.call(context.Background(), http.MethodPost, "/admin/staff/change", req, &member); err != nil {
+		return err
+	}
+	if f.JSON {
+		return printJSON(out, member)
+	}
+	roles := cmp.Or(strings.Join(member.Roles, ", "), "no roles")
+	if member.SecondFactorRequired {
+		roles += " (inactive until the user turns on two-step verification)"
+	}
+	_, err := fmt.Fprintf(out, "%s: %s\n", member.User, roles)
+	return err
+}
+
+// StaffListCmd lists the staff.
+type StaffListCmd struct{ StaffFlags }
+
+// Run implements `kith staff list`.
+func (c *StaffListCmd) Run() error { return c.Execute(os.Stdout) }
+
+// Execute is like Run, but takes its inputs and outputs as arguments.
+func (c *StaffListCmd) Execute(out io.Writer) error {
+	var staff httpapi.Staff
+	if err := c.call(context.Background(), http.MethodPost, "/admin/staff", httpapi.TenantRequest{Tenant: c.Tenant}, &staff); err != nil {
+		return err
+	}
+	if c.JSON {
+		return printJSON(out, staff)
+	}
+	return printTable(out, staff.Members, "no staff; add the first with: kith staff add USER admin", "USER\tROLES", func(m httpapi.StaffMember) []string {
+		return []string{printable(m.User), strings.Join(m.Roles, ", ")}
+	})
+}

@@ -1,0 +1,58 @@
+package server
+
+import (
+	"strings"
+
+	"kith/actors/feature/staff"
+	"kith/actors/pb"
+	"kith/actors/trust"
+	"kith/gateway/httpapi"
+)
+
+// staffHandlers returns the endpoints of `kith staff`, keyed by path under /admin/.
+func (o Operator) staffHandlers() map[string]httpapi.ConsoleHandler {
+	return map[string]httpapi.ConsoleHandler{
+		"staff":        httpapi.JSONHandler(o.listStaff),
+		"staff/change": httpapi.JSONHandler(o.changeStaff),
+	}
+}
+
+func (o Operator) listStaff(operator string, req httpapi.TenantRequest) (httpapi.Staff, error) {
+	list := httpapi.Staff{Members: []httpapi.StaffMember{}}
+	t, err := o.tenantNamed(req.Tenant)
+	if err != nil {
+		return list, err
+	}
+	roster, err := operatorCall[*pb.ListStaffResponse](o, trust.OperatorCaller(t.Number, operator), &pb.StaffRosterRequest{})
+	for _, m := range roster.GetMembers() {
+		list.Members = append(list.Members, httpapi.StaffMember{User: m.UserId, Roles: staff.RoleNames(m.Roles)})
+	}
+	return list, err
+}
+
+func (o Operator) changeStaff(operator string, req httpapi.ChangeStaffRequest) (none httpapi.StaffMember, err error) {
+	t, err := o.tenantNamed(req.Tenant)
+	if err != nil {
+		return none, err
+	}
+	change := &pb.ChangeStaffRolesRequest{UserId: req.User}
+	if change.Add, err = parseRoles(req.Add); err != nil {
+		return none, err
+	}
+	if change.Remove, err = parseRoles(req.Remove); err != nil {
+		return none, err
+	}
+	now, err := operatorCall[*pb.StaffRolesResponse](o, trust.OperatorCaller(t.Number, operator), change)
+	return httpapi.StaffMember{User: req.User, Roles: staff.RoleNames(now.GetRoles()), SecondFactorRequired: now.GetSecondFactorRequired()}, err
+}
+
+func parseRoles(names []string) (roles []pb.StaffMember_Role, err error) {
+	for _, name := range names {
+		role := pb.StaffMember_Role(pb.StaffMember_Role_value[strings.ToUpper(name)])
+		if role == pb.StaffMember_ROLE_UNSPECIFIED {
+			return nil, errInvalidOperatorArgument.With("unknown role " + name + "; use support, moderator, privacy, auditor or admin")
+		}
+		roles = append(roles, role)
+	}
+	return roles, nil
+}
