@@ -109,6 +109,7 @@ func (s *site) chapters() []chapter {
 			guide("storage", "Store files on disk or in S3, limit growth, and recover from disk problems."),
 			guide("monitoring", "Use the console, health checks and Prometheus, and review abuse reports."),
 			guide("tenants", "Create, change, suspend and delete tenants without a restart."),
+			guide("staff", "Give users staff roles, and read and verify the audit log."),
 			guide("backups", "Schedule, test and restore backups."),
 			guide("cluster", "Add nodes, upgrade without downtime, and recover from failures."),
 		}},

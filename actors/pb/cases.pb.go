@@ -24,6 +24,7 @@ const (
 type OpenCaseRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	RequestId     string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	Confidential  bool                   `protobuf:"varint,30,opt,name=confidential,proto3" json:"confidential,omitempty"`       // For LEGAL: the order forbids telling the user, so Audit.Mine omits the case.
 	Kind          Case_Kind              `protobuf:"varint,2,opt,name=kind,proto3,enum=kith.v1.Case_Kind" json:"kind,omitempty"` // SUPPORT, RIGHTS, LEGAL or INCIDENT.
 	Text          string                 `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"`                         // Up to 4,096 characters.
 	UserId        string                 `protobuf:"bytes,4,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`       // For privacy staff: the user that a letter or an order concerns.
@@ -67,6 +68,13 @@ func (x *OpenCaseRequest) GetRequestId() string {
 		return x.RequestId
 	}
 	return ""
+}
+
+func (x *OpenCaseRequest) GetConfidential() bool {
+	if x != nil {
+		return x.Confidential
+	}
+	return false
 }
 
 func (x *OpenCaseRequest) GetKind() Case_Kind {
@@ -2265,10 +2273,11 @@ var File_actors_feature_cases_cases_proto protoreflect.FileDescriptor
 
 const file_actors_feature_cases_cases_proto_rawDesc = "" +
 	"\n" +
-	" actors/feature/cases/cases.proto\x12\akith.v1\x1a actors/feature/staff/staff.proto\x1a\x17actors/pb/options.proto\x1a\x18actors/trust/trust.proto\"\xa2\x01\n" +
+	" actors/feature/cases/cases.proto\x12\akith.v1\x1a actors/feature/staff/staff.proto\x1a\x17actors/pb/options.proto\x1a\x18actors/trust/trust.proto\"\xc6\x01\n" +
 	"\x0fOpenCaseRequest\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x01 \x01(\tR\trequestId\x12&\n" +
+	"request_id\x18\x01 \x01(\tR\trequestId\x12\"\n" +
+	"\fconfidential\x18\x1e \x01(\bR\fconfidential\x12&\n" +
 	"\x04kind\x18\x02 \x01(\x0e2\x12.kith.v1.Case.KindR\x04kind\x12\x18\n" +
 	"\x04text\x18\x03 \x01(\tB\x04\xb8\xb5\x18\x05R\x04text\x12\x17\n" +
 	"\auser_id\x18\x04 \x01(\tR\x06userId\x12\x15\n" +

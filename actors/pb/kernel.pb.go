@@ -1206,83 +1206,6 @@ func (x *Journal) GetTypes() []uint32 {
 	return nil
 }
 
-// An Inspection is an audit record of an operator's access to personal data.
-type Inspection struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	At            int64                  `protobuf:"varint,1,opt,name=at,proto3" json:"at,omitempty"`            // Unix milliseconds.
-	Operator      string                 `protobuf:"bytes,2,opt,name=operator,proto3" json:"operator,omitempty"` // The operator's OS account name.
-	Tenant        string                 `protobuf:"bytes,3,opt,name=tenant,proto3" json:"tenant,omitempty"`
-	Reason        string                 `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"` // Free text entered by the operator.
-	About         string                 `protobuf:"bytes,5,opt,name=about,proto3" json:"about,omitempty"`   // The entity's Ref, if a single user or conversation was accessed.
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *Inspection) Reset() {
-	*x = Inspection{}
-	mi := &file_actors_pb_kernel_proto_msgTypes[19]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *Inspection) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*Inspection) ProtoMessage() {}
-
-func (x *Inspection) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_pb_kernel_proto_msgTypes[19]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use Inspection.ProtoReflect.Descriptor instead.
-func (*Inspection) Descriptor() ([]byte, []int) {
-	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{19}
-}
-
-func (x *Inspection) GetAt() int64 {
-	if x != nil {
-		return x.At
-	}
-	return 0
-}
-
-func (x *Inspection) GetOperator() string {
-	if x != nil {
-		return x.Operator
-	}
-	return ""
-}
-
-func (x *Inspection) GetTenant() string {
-	if x != nil {
-		return x.Tenant
-	}
-	return ""
-}
-
-func (x *Inspection) GetReason() string {
-	if x != nil {
-		return x.Reason
-	}
-	return ""
-}
-
-func (x *Inspection) GetAbout() string {
-	if x != nil {
-		return x.About
-	}
-	return ""
-}
-
 // A ClusterState row stores cluster metadata, such as the membership or the position in the replicated
 // log.
 type ClusterState struct {
@@ -1294,7 +1217,7 @@ type ClusterState struct {
 
 func (x *ClusterState) Reset() {
 	*x = ClusterState{}
-	mi := &file_actors_pb_kernel_proto_msgTypes[20]
+	mi := &file_actors_pb_kernel_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1306,7 +1229,7 @@ func (x *ClusterState) String() string {
 func (*ClusterState) ProtoMessage() {}
 
 func (x *ClusterState) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_pb_kernel_proto_msgTypes[20]
+	mi := &file_actors_pb_kernel_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1319,7 +1242,7 @@ func (x *ClusterState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClusterState.ProtoReflect.Descriptor instead.
 func (*ClusterState) Descriptor() ([]byte, []int) {
-	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{20}
+	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ClusterState) GetText() []byte {
@@ -1341,7 +1264,7 @@ type TenantNumber struct {
 
 func (x *TenantNumber) Reset() {
 	*x = TenantNumber{}
-	mi := &file_actors_pb_kernel_proto_msgTypes[21]
+	mi := &file_actors_pb_kernel_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1353,7 +1276,7 @@ func (x *TenantNumber) String() string {
 func (*TenantNumber) ProtoMessage() {}
 
 func (x *TenantNumber) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_pb_kernel_proto_msgTypes[21]
+	mi := &file_actors_pb_kernel_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1366,7 +1289,7 @@ func (x *TenantNumber) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TenantNumber.ProtoReflect.Descriptor instead.
 func (*TenantNumber) Descriptor() ([]byte, []int) {
-	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{21}
+	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *TenantNumber) GetNumber() uint32 {
@@ -1396,7 +1319,7 @@ type ErrorInfo struct {
 
 func (x *ErrorInfo) Reset() {
 	*x = ErrorInfo{}
-	mi := &file_actors_pb_kernel_proto_msgTypes[22]
+	mi := &file_actors_pb_kernel_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1408,7 +1331,7 @@ func (x *ErrorInfo) String() string {
 func (*ErrorInfo) ProtoMessage() {}
 
 func (x *ErrorInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_pb_kernel_proto_msgTypes[22]
+	mi := &file_actors_pb_kernel_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1421,7 +1344,7 @@ func (x *ErrorInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErrorInfo.ProtoReflect.Descriptor instead.
 func (*ErrorInfo) Descriptor() ([]byte, []int) {
-	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{22}
+	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ErrorInfo) GetCode() string {
@@ -1463,7 +1386,7 @@ type ErrorInfo_Param struct {
 
 func (x *ErrorInfo_Param) Reset() {
 	*x = ErrorInfo_Param{}
-	mi := &file_actors_pb_kernel_proto_msgTypes[23]
+	mi := &file_actors_pb_kernel_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1475,7 +1398,7 @@ func (x *ErrorInfo_Param) String() string {
 func (*ErrorInfo_Param) ProtoMessage() {}
 
 func (x *ErrorInfo_Param) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_pb_kernel_proto_msgTypes[23]
+	mi := &file_actors_pb_kernel_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1488,7 +1411,7 @@ func (x *ErrorInfo_Param) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErrorInfo_Param.ProtoReflect.Descriptor instead.
 func (*ErrorInfo_Param) Descriptor() ([]byte, []int) {
-	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{22, 0}
+	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{21, 0}
 }
 
 func (x *ErrorInfo_Param) GetName() string {
@@ -1599,14 +1522,7 @@ const file_actors_pb_kernel_proto_rawDesc = "" +
 	"\x05kinds\x18\x02 \x03(\rR\x05kinds\x12\x1a\n" +
 	"\bentities\x18\x03 \x03(\x06R\bentities\x12\x12\n" +
 	"\x04seqs\x18\x04 \x03(\x04R\x04seqs\x12\x14\n" +
-	"\x05types\x18\x05 \x03(\rR\x05types:N\x9a\xb5\x18J\b\x0f\x1a5to pass committed events to other parts of the server0\x03@\x01J\x01\x06R\x06commitX\x01\"\xb6\x01\n" +
-	"\n" +
-	"Inspection\x12\x0e\n" +
-	"\x02at\x18\x01 \x01(\x03R\x02at\x12\x1a\n" +
-	"\boperator\x18\x02 \x01(\tR\boperator\x12\x16\n" +
-	"\x06tenant\x18\x03 \x01(\tR\x06tenant\x12\x16\n" +
-	"\x06reason\x18\x04 \x01(\tR\x06reason\x12\x14\n" +
-	"\x05about\x18\x05 \x01(\tR\x05about:6\x9a\xb5\x182\b\x1a\x1a%to audit operator access to user data0\x03@\x01J\x01\x06X\x01\"d\n" +
+	"\x05types\x18\x05 \x03(\rR\x05types:N\x9a\xb5\x18J\b\x0f\x1a5to pass committed events to other parts of the server0\x03@\x01J\x01\x06R\x06commitX\x01\"d\n" +
 	"\fClusterState\x12\x12\n" +
 	"\x04text\x18\x01 \x01(\fR\x04text:@\x9a\xb5\x18<\b\x0e\x1a)to keep a cluster’s replicas consistent0\x03@\x01J\x01\bR\x04nameX\x01\"i\n" +
 	"\fTenantNumber\x12\x16\n" +
@@ -1633,7 +1549,7 @@ func file_actors_pb_kernel_proto_rawDescGZIP() []byte {
 	return file_actors_pb_kernel_proto_rawDescData
 }
 
-var file_actors_pb_kernel_proto_msgTypes = make([]protoimpl.MessageInfo, 24)
+var file_actors_pb_kernel_proto_msgTypes = make([]protoimpl.MessageInfo, 23)
 var file_actors_pb_kernel_proto_goTypes = []any{
 	(*Event)(nil),            // 0: kith.v1.Event
 	(*Hole)(nil),             // 1: kith.v1.Hole
@@ -1654,17 +1570,16 @@ var file_actors_pb_kernel_proto_goTypes = []any{
 	(*ClockLag)(nil),         // 16: kith.v1.ClockLag
 	(*ConsumerProgress)(nil), // 17: kith.v1.ConsumerProgress
 	(*Journal)(nil),          // 18: kith.v1.Journal
-	(*Inspection)(nil),       // 19: kith.v1.Inspection
-	(*ClusterState)(nil),     // 20: kith.v1.ClusterState
-	(*TenantNumber)(nil),     // 21: kith.v1.TenantNumber
-	(*ErrorInfo)(nil),        // 22: kith.v1.ErrorInfo
-	(*ErrorInfo_Param)(nil),  // 23: kith.v1.ErrorInfo.Param
+	(*ClusterState)(nil),     // 19: kith.v1.ClusterState
+	(*TenantNumber)(nil),     // 20: kith.v1.TenantNumber
+	(*ErrorInfo)(nil),        // 21: kith.v1.ErrorInfo
+	(*ErrorInfo_Param)(nil),  // 22: kith.v1.ErrorInfo.Param
 }
 var file_actors_pb_kernel_proto_depIdxs = []int32{
 	9,  // 0: kith.v1.DeadLetter.tell:type_name -> kith.v1.Outbox
 	17, // 1: kith.v1.LastCommit.consumers:type_name -> kith.v1.ConsumerProgress
 	16, // 2: kith.v1.LastCommit.lags:type_name -> kith.v1.ClockLag
-	23, // 3: kith.v1.ErrorInfo.params:type_name -> kith.v1.ErrorInfo.Param
+	22, // 3: kith.v1.ErrorInfo.params:type_name -> kith.v1.ErrorInfo.Param
 	4,  // [4:4] is the sub-list for method output_type
 	4,  // [4:4] is the sub-list for method input_type
 	4,  // [4:4] is the sub-list for extension type_name
@@ -1684,7 +1599,7 @@ func file_actors_pb_kernel_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_pb_kernel_proto_rawDesc), len(file_actors_pb_kernel_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   24,
+			NumMessages:   23,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

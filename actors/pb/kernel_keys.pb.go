@@ -232,25 +232,6 @@ func (JournalKey) TakeFrom(b Key) (k JournalKey, rest Key) {
 	return k, b
 }
 
-// InspectionKey is the key of a row of Inspection.
-type InspectionKey struct {
-	Number uint64
-}
-
-// Row identifies the row type of this key. It always returns nil.
-func (InspectionKey) Row() *Inspection { return nil }
-
-// AppendTo appends the encoded key to b.
-func (k InspectionKey) AppendTo(b Key) Key {
-	return b.U64(k.Number)
-}
-
-// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
-func (InspectionKey) TakeFrom(b Key) (k InspectionKey, rest Key) {
-	k.Number, b = b.TakeU64()
-	return k, b
-}
-
 // ClusterStateKey is the key of a row of ClusterState.
 type ClusterStateKey struct {
 	Name string

@@ -187,6 +187,7 @@ type PushNotice_SecurityAlert int32
 
 const (
 	PushNotice_SECURITY_ALERT_UNSPECIFIED PushNotice_SecurityAlert = 0
+	PushNotice_STAFF                      PushNotice_SecurityAlert = 30 // A case needs attention. It is queued like a security alert, but respects do not disturb.
 	PushNotice_SIGN_IN                    PushNotice_SecurityAlert = 1
 	PushNotice_CREDENTIALS                PushNotice_SecurityAlert = 2
 	PushNotice_RECOVERY                   PushNotice_SecurityAlert = 3
@@ -200,18 +201,20 @@ const (
 // Enum value maps for PushNotice_SecurityAlert.
 var (
 	PushNotice_SecurityAlert_name = map[int32]string{
-		0: "SECURITY_ALERT_UNSPECIFIED",
-		1: "SIGN_IN",
-		2: "CREDENTIALS",
-		3: "RECOVERY",
-		4: "TOKEN_REUSE",
-		5: "EXPORT",
-		6: "DOWNLOAD",
-		7: "DELETION",
-		8: "PUSH_OFF",
+		0:  "SECURITY_ALERT_UNSPECIFIED",
+		30: "STAFF",
+		1:  "SIGN_IN",
+		2:  "CREDENTIALS",
+		3:  "RECOVERY",
+		4:  "TOKEN_REUSE",
+		5:  "EXPORT",
+		6:  "DOWNLOAD",
+		7:  "DELETION",
+		8:  "PUSH_OFF",
 	}
 	PushNotice_SecurityAlert_value = map[string]int32{
 		"SECURITY_ALERT_UNSPECIFIED": 0,
+		"STAFF":                      30,
 		"SIGN_IN":                    1,
 		"CREDENTIALS":                2,
 		"RECOVERY":                   3,
@@ -3679,7 +3682,7 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"\n" +
 	"not_before\x18\x05 \x01(\x03R\tnotBefore\x12\x17\n" +
 	"\aends_at\x18\x06 \x01(\x03R\x06endsAt\x12\x1a\n" +
-	"\brefusals\x18\a \x01(\rR\brefusals:o\x9a\xb5\x18k\b\x9d\x03\x1aLto send each notification only once and dismiss it when it no longer applies0\x01@\x01J\x01\bR\x06deviceX\x01r\aends_at\"\xcb\x05\n" +
+	"\brefusals\x18\a \x01(\rR\brefusals:o\x9a\xb5\x18k\b\x9d\x03\x1aLto send each notification only once and dismiss it when it no longer applies0\x01@\x01J\x01\bR\x06deviceX\x01r\aends_at\"\xd6\x05\n" +
 	"\n" +
 	"PushNotice\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
@@ -3700,9 +3703,10 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"\breminder\x18\r \x01(\bR\breminder\x127\n" +
 	"\apreview\x18\x0f \x01(\x0e2\x1d.kith.v1.PushSettings.PreviewR\apreview\x127\n" +
 	"\x05alert\x18\x10 \x01(\x0e2!.kith.v1.PushNotice.SecurityAlertR\x05alert\x122\n" +
-	"\x06person\x18\x11 \x01(\x0e2\x1a.kith.v1.PersonNotice.KindR\x06person\"\xa2\x01\n" +
+	"\x06person\x18\x11 \x01(\x0e2\x1a.kith.v1.PersonNotice.KindR\x06person\"\xad\x01\n" +
 	"\rSecurityAlert\x12\x1e\n" +
-	"\x1aSECURITY_ALERT_UNSPECIFIED\x10\x00\x12\v\n" +
+	"\x1aSECURITY_ALERT_UNSPECIFIED\x10\x00\x12\t\n" +
+	"\x05STAFF\x10\x1e\x12\v\n" +
 	"\aSIGN_IN\x10\x01\x12\x0f\n" +
 	"\vCREDENTIALS\x10\x02\x12\f\n" +
 	"\bRECOVERY\x10\x03\x12\x0f\n" +

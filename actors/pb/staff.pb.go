@@ -21,6 +21,61 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+type StaffAlerted_Reason int32
+
+const (
+	StaffAlerted_REASON_UNSPECIFIED StaffAlerted_Reason = 0
+	StaffAlerted_SEVERE             StaffAlerted_Reason = 1
+	StaffAlerted_NEEDS_APPROVAL     StaffAlerted_Reason = 2
+	StaffAlerted_DUE_SOON           StaffAlerted_Reason = 3
+	StaffAlerted_OVERDUE            StaffAlerted_Reason = 4
+)
+
+// Enum value maps for StaffAlerted_Reason.
+var (
+	StaffAlerted_Reason_name = map[int32]string{
+		0: "REASON_UNSPECIFIED",
+		1: "SEVERE",
+		2: "NEEDS_APPROVAL",
+		3: "DUE_SOON",
+		4: "OVERDUE",
+	}
+	StaffAlerted_Reason_value = map[string]int32{
+		"REASON_UNSPECIFIED": 0,
+		"SEVERE":             1,
+		"NEEDS_APPROVAL":     2,
+		"DUE_SOON":           3,
+		"OVERDUE":            4,
+	}
+)
+
+func (x StaffAlerted_Reason) Enum() *StaffAlerted_Reason {
+	p := new(StaffAlerted_Reason)
+	*p = x
+	return p
+}
+
+func (x StaffAlerted_Reason) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (StaffAlerted_Reason) Descriptor() protoreflect.EnumDescriptor {
+	return file_actors_feature_staff_staff_proto_enumTypes[0].Descriptor()
+}
+
+func (StaffAlerted_Reason) Type() protoreflect.EnumType {
+	return &file_actors_feature_staff_staff_proto_enumTypes[0]
+}
+
+func (x StaffAlerted_Reason) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use StaffAlerted_Reason.Descriptor instead.
+func (StaffAlerted_Reason) EnumDescriptor() ([]byte, []int) {
+	return file_actors_feature_staff_staff_proto_rawDescGZIP(), []int{17, 0}
+}
+
 type StaffMember_Role int32
 
 const (
@@ -63,11 +118,11 @@ func (x StaffMember_Role) String() string {
 }
 
 func (StaffMember_Role) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_staff_staff_proto_enumTypes[0].Descriptor()
+	return file_actors_feature_staff_staff_proto_enumTypes[1].Descriptor()
 }
 
 func (StaffMember_Role) Type() protoreflect.EnumType {
-	return &file_actors_feature_staff_staff_proto_enumTypes[0]
+	return &file_actors_feature_staff_staff_proto_enumTypes[1]
 }
 
 func (x StaffMember_Role) Number() protoreflect.EnumNumber {
@@ -76,21 +131,286 @@ func (x StaffMember_Role) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use StaffMember_Role.Descriptor instead.
 func (StaffMember_Role) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_staff_staff_proto_rawDescGZIP(), []int{4, 0}
+	return file_actors_feature_staff_staff_proto_rawDescGZIP(), []int{19, 0}
+}
+
+type StaffRolesRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StaffRolesRequest) Reset() {
+	*x = StaffRolesRequest{}
+	mi := &file_actors_feature_staff_staff_proto_msgTypes[0]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StaffRolesRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StaffRolesRequest) ProtoMessage() {}
+
+func (x *StaffRolesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_staff_staff_proto_msgTypes[0]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StaffRolesRequest.ProtoReflect.Descriptor instead.
+func (*StaffRolesRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_staff_staff_proto_rawDescGZIP(), []int{0}
+}
+
+type StaffRolesResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Roles []StaffMember_Role     `protobuf:"varint,1,rep,packed,name=roles,proto3,enum=kith.v1.StaffMember_Role" json:"roles,omitempty"`
+	// Whether the caller has roles that they cannot use until they turn on two-step verification.
+	SecondFactorRequired bool `protobuf:"varint,2,opt,name=second_factor_required,json=secondFactorRequired,proto3" json:"second_factor_required,omitempty"`
+	unknownFields        protoimpl.UnknownFields
+	sizeCache            protoimpl.SizeCache
+}
+
+func (x *StaffRolesResponse) Reset() {
+	*x = StaffRolesResponse{}
+	mi := &file_actors_feature_staff_staff_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StaffRolesResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StaffRolesResponse) ProtoMessage() {}
+
+func (x *StaffRolesResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_staff_staff_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StaffRolesResponse.ProtoReflect.Descriptor instead.
+func (*StaffRolesResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_staff_staff_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *StaffRolesResponse) GetRoles() []StaffMember_Role {
+	if x != nil {
+		return x.Roles
+	}
+	return nil
+}
+
+func (x *StaffRolesResponse) GetSecondFactorRequired() bool {
+	if x != nil {
+		return x.SecondFactorRequired
+	}
+	return false
+}
+
+type ListStaffRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListStaffRequest) Reset() {
+	*x = ListStaffRequest{}
+	mi := &file_actors_feature_staff_staff_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListStaffRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListStaffRequest) ProtoMessage() {}
+
+func (x *ListStaffRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_staff_staff_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListStaffRequest.ProtoReflect.Descriptor instead.
+func (*ListStaffRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_staff_staff_proto_rawDescGZIP(), []int{2}
+}
+
+type ListStaffResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Members       []*StaffRosterEntry    `protobuf:"bytes,1,rep,name=members,proto3" json:"members,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListStaffResponse) Reset() {
+	*x = ListStaffResponse{}
+	mi := &file_actors_feature_staff_staff_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListStaffResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListStaffResponse) ProtoMessage() {}
+
+func (x *ListStaffResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_staff_staff_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListStaffResponse.ProtoReflect.Descriptor instead.
+func (*ListStaffResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_staff_staff_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *ListStaffResponse) GetMembers() []*StaffRosterEntry {
+	if x != nil {
+		return x.Members
+	}
+	return nil
+}
+
+type SetStaffRolesRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	RequestId     string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	UserId        string                 `protobuf:"bytes,2,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	Roles         []StaffMember_Role     `protobuf:"varint,3,rep,packed,name=roles,proto3,enum=kith.v1.StaffMember_Role" json:"roles,omitempty"` // An empty list removes the user from the staff.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetStaffRolesRequest) Reset() {
+	*x = SetStaffRolesRequest{}
+	mi := &file_actors_feature_staff_staff_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetStaffRolesRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetStaffRolesRequest) ProtoMessage() {}
+
+func (x *SetStaffRolesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_staff_staff_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetStaffRolesRequest.ProtoReflect.Descriptor instead.
+func (*SetStaffRolesRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_staff_staff_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *SetStaffRolesRequest) GetRequestId() string {
+	if x != nil {
+		return x.RequestId
+	}
+	return ""
+}
+
+func (x *SetStaffRolesRequest) GetUserId() string {
+	if x != nil {
+		return x.UserId
+	}
+	return ""
+}
+
+func (x *SetStaffRolesRequest) GetRoles() []StaffMember_Role {
+	if x != nil {
+		return x.Roles
+	}
+	return nil
+}
+
+type SetStaffRolesResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetStaffRolesResponse) Reset() {
+	*x = SetStaffRolesResponse{}
+	mi := &file_actors_feature_staff_staff_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetStaffRolesResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetStaffRolesResponse) ProtoMessage() {}
+
+func (x *SetStaffRolesResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_staff_staff_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetStaffRolesResponse.ProtoReflect.Descriptor instead.
+func (*SetStaffRolesResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_staff_staff_proto_rawDescGZIP(), []int{5}
 }
 
 type GrantStaffRolesRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	RequestId     string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	UserId        string                 `protobuf:"bytes,2,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	Roles         []StaffMember_Role     `protobuf:"varint,3,rep,packed,name=roles,proto3,enum=kith.v1.StaffMember_Role" json:"roles,omitempty"`
+	Roles         []StaffMember_Role     `protobuf:"varint,3,rep,packed,name=roles,proto3,enum=kith.v1.StaffMember_Role" json:"roles,omitempty"` // An empty list removes the user from the staff.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *GrantStaffRolesRequest) Reset() {
 	*x = GrantStaffRolesRequest{}
-	mi := &file_actors_feature_staff_staff_proto_msgTypes[0]
+	mi := &file_actors_feature_staff_staff_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -102,7 +422,7 @@ func (x *GrantStaffRolesRequest) String() string {
 func (*GrantStaffRolesRequest) ProtoMessage() {}
 
 func (x *GrantStaffRolesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_staff_staff_proto_msgTypes[0]
+	mi := &file_actors_feature_staff_staff_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -115,7 +435,7 @@ func (x *GrantStaffRolesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GrantStaffRolesRequest.ProtoReflect.Descriptor instead.
 func (*GrantStaffRolesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_staff_staff_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_staff_staff_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *GrantStaffRolesRequest) GetRequestId() string {
@@ -147,7 +467,7 @@ type GrantStaffRolesResponse struct {
 
 func (x *GrantStaffRolesResponse) Reset() {
 	*x = GrantStaffRolesResponse{}
-	mi := &file_actors_feature_staff_staff_proto_msgTypes[1]
+	mi := &file_actors_feature_staff_staff_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -159,7 +479,7 @@ func (x *GrantStaffRolesResponse) String() string {
 func (*GrantStaffRolesResponse) ProtoMessage() {}
 
 func (x *GrantStaffRolesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_staff_staff_proto_msgTypes[1]
+	mi := &file_actors_feature_staff_staff_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -172,30 +492,33 @@ func (x *GrantStaffRolesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GrantStaffRolesResponse.ProtoReflect.Descriptor instead.
 func (*GrantStaffRolesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_staff_staff_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_staff_staff_proto_rawDescGZIP(), []int{7}
 }
 
-type StaffRolesRequest struct {
+type ChangeStaffRolesRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
+	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	Add           []StaffMember_Role     `protobuf:"varint,2,rep,packed,name=add,proto3,enum=kith.v1.StaffMember_Role" json:"add,omitempty"`
+	Remove        []StaffMember_Role     `protobuf:"varint,3,rep,packed,name=remove,proto3,enum=kith.v1.StaffMember_Role" json:"remove,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *StaffRolesRequest) Reset() {
-	*x = StaffRolesRequest{}
-	mi := &file_actors_feature_staff_staff_proto_msgTypes[2]
+func (x *ChangeStaffRolesRequest) Reset() {
+	*x = ChangeStaffRolesRequest{}
+	mi := &file_actors_feature_staff_staff_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *StaffRolesRequest) String() string {
+func (x *ChangeStaffRolesRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*StaffRolesRequest) ProtoMessage() {}
+func (*ChangeStaffRolesRequest) ProtoMessage() {}
 
-func (x *StaffRolesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_staff_staff_proto_msgTypes[2]
+func (x *ChangeStaffRolesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_staff_staff_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -206,33 +529,55 @@ func (x *StaffRolesRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use StaffRolesRequest.ProtoReflect.Descriptor instead.
-func (*StaffRolesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_staff_staff_proto_rawDescGZIP(), []int{2}
+// Deprecated: Use ChangeStaffRolesRequest.ProtoReflect.Descriptor instead.
+func (*ChangeStaffRolesRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_staff_staff_proto_rawDescGZIP(), []int{8}
 }
 
-type StaffRolesResponse struct {
+func (x *ChangeStaffRolesRequest) GetUserId() string {
+	if x != nil {
+		return x.UserId
+	}
+	return ""
+}
+
+func (x *ChangeStaffRolesRequest) GetAdd() []StaffMember_Role {
+	if x != nil {
+		return x.Add
+	}
+	return nil
+}
+
+func (x *ChangeStaffRolesRequest) GetRemove() []StaffMember_Role {
+	if x != nil {
+		return x.Remove
+	}
+	return nil
+}
+
+type CheckStaffRolesRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Roles         []StaffMember_Role     `protobuf:"varint,1,rep,packed,name=roles,proto3,enum=kith.v1.StaffMember_Role" json:"roles,omitempty"`
+	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	Roles         []StaffMember_Role     `protobuf:"varint,2,rep,packed,name=roles,proto3,enum=kith.v1.StaffMember_Role" json:"roles,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *StaffRolesResponse) Reset() {
-	*x = StaffRolesResponse{}
-	mi := &file_actors_feature_staff_staff_proto_msgTypes[3]
+func (x *CheckStaffRolesRequest) Reset() {
+	*x = CheckStaffRolesRequest{}
+	mi := &file_actors_feature_staff_staff_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *StaffRolesResponse) String() string {
+func (x *CheckStaffRolesRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*StaffRolesResponse) ProtoMessage() {}
+func (*CheckStaffRolesRequest) ProtoMessage() {}
 
-func (x *StaffRolesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_staff_staff_proto_msgTypes[3]
+func (x *CheckStaffRolesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_staff_staff_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -243,12 +588,402 @@ func (x *StaffRolesResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use StaffRolesResponse.ProtoReflect.Descriptor instead.
-func (*StaffRolesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_staff_staff_proto_rawDescGZIP(), []int{3}
+// Deprecated: Use CheckStaffRolesRequest.ProtoReflect.Descriptor instead.
+func (*CheckStaffRolesRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_staff_staff_proto_rawDescGZIP(), []int{9}
 }
 
-func (x *StaffRolesResponse) GetRoles() []StaffMember_Role {
+func (x *CheckStaffRolesRequest) GetUserId() string {
+	if x != nil {
+		return x.UserId
+	}
+	return ""
+}
+
+func (x *CheckStaffRolesRequest) GetRoles() []StaffMember_Role {
+	if x != nil {
+		return x.Roles
+	}
+	return nil
+}
+
+type CheckStaffRolesResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CheckStaffRolesResponse) Reset() {
+	*x = CheckStaffRolesResponse{}
+	mi := &file_actors_feature_staff_staff_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CheckStaffRolesResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CheckStaffRolesResponse) ProtoMessage() {}
+
+func (x *CheckStaffRolesResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_staff_staff_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CheckStaffRolesResponse.ProtoReflect.Descriptor instead.
+func (*CheckStaffRolesResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_staff_staff_proto_rawDescGZIP(), []int{10}
+}
+
+type StaffRosterRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StaffRosterRequest) Reset() {
+	*x = StaffRosterRequest{}
+	mi := &file_actors_feature_staff_staff_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StaffRosterRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StaffRosterRequest) ProtoMessage() {}
+
+func (x *StaffRosterRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_staff_staff_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StaffRosterRequest.ProtoReflect.Descriptor instead.
+func (*StaffRosterRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_staff_staff_proto_rawDescGZIP(), []int{11}
+}
+
+type UpdateStaffRosterRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Member        *StaffRosterEntry      `protobuf:"bytes,1,opt,name=member,proto3" json:"member,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UpdateStaffRosterRequest) Reset() {
+	*x = UpdateStaffRosterRequest{}
+	mi := &file_actors_feature_staff_staff_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UpdateStaffRosterRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UpdateStaffRosterRequest) ProtoMessage() {}
+
+func (x *UpdateStaffRosterRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_staff_staff_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UpdateStaffRosterRequest.ProtoReflect.Descriptor instead.
+func (*UpdateStaffRosterRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_staff_staff_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *UpdateStaffRosterRequest) GetMember() *StaffRosterEntry {
+	if x != nil {
+		return x.Member
+	}
+	return nil
+}
+
+type UpdateStaffRosterResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UpdateStaffRosterResponse) Reset() {
+	*x = UpdateStaffRosterResponse{}
+	mi := &file_actors_feature_staff_staff_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UpdateStaffRosterResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UpdateStaffRosterResponse) ProtoMessage() {}
+
+func (x *UpdateStaffRosterResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_staff_staff_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UpdateStaffRosterResponse.ProtoReflect.Descriptor instead.
+func (*UpdateStaffRosterResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_staff_staff_proto_rawDescGZIP(), []int{13}
+}
+
+type AlertStaffRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Alert         *StaffAlerted          `protobuf:"bytes,1,opt,name=alert,proto3" json:"alert,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AlertStaffRequest) Reset() {
+	*x = AlertStaffRequest{}
+	mi := &file_actors_feature_staff_staff_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AlertStaffRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AlertStaffRequest) ProtoMessage() {}
+
+func (x *AlertStaffRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_staff_staff_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AlertStaffRequest.ProtoReflect.Descriptor instead.
+func (*AlertStaffRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_staff_staff_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *AlertStaffRequest) GetAlert() *StaffAlerted {
+	if x != nil {
+		return x.Alert
+	}
+	return nil
+}
+
+type AlertStaffResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AlertStaffResponse) Reset() {
+	*x = AlertStaffResponse{}
+	mi := &file_actors_feature_staff_staff_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AlertStaffResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AlertStaffResponse) ProtoMessage() {}
+
+func (x *AlertStaffResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_staff_staff_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AlertStaffResponse.ProtoReflect.Descriptor instead.
+func (*AlertStaffResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_staff_staff_proto_rawDescGZIP(), []int{15}
+}
+
+// StaffRolesChanged is sent to a user when their roles change. Call Staff.Roles to get them.
+type StaffRolesChanged struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StaffRolesChanged) Reset() {
+	*x = StaffRolesChanged{}
+	mi := &file_actors_feature_staff_staff_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StaffRolesChanged) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StaffRolesChanged) ProtoMessage() {}
+
+func (x *StaffRolesChanged) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_staff_staff_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StaffRolesChanged.ProtoReflect.Descriptor instead.
+func (*StaffRolesChanged) Descriptor() ([]byte, []int) {
+	return file_actors_feature_staff_staff_proto_rawDescGZIP(), []int{16}
+}
+
+// StaffAlerted is sent to the staff of a queue when one of its cases needs attention.
+type StaffAlerted struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	CaseId        uint64                 `protobuf:"varint,1,opt,name=case_id,json=caseId,proto3" json:"case_id,omitempty"`
+	Queue         StaffMember_Role       `protobuf:"varint,2,opt,name=queue,proto3,enum=kith.v1.StaffMember_Role" json:"queue,omitempty"`
+	Reason        StaffAlerted_Reason    `protobuf:"varint,3,opt,name=reason,proto3,enum=kith.v1.StaffAlerted_Reason" json:"reason,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StaffAlerted) Reset() {
+	*x = StaffAlerted{}
+	mi := &file_actors_feature_staff_staff_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StaffAlerted) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StaffAlerted) ProtoMessage() {}
+
+func (x *StaffAlerted) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_staff_staff_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StaffAlerted.ProtoReflect.Descriptor instead.
+func (*StaffAlerted) Descriptor() ([]byte, []int) {
+	return file_actors_feature_staff_staff_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *StaffAlerted) GetCaseId() uint64 {
+	if x != nil {
+		return x.CaseId
+	}
+	return 0
+}
+
+func (x *StaffAlerted) GetQueue() StaffMember_Role {
+	if x != nil {
+		return x.Queue
+	}
+	return StaffMember_ROLE_UNSPECIFIED
+}
+
+func (x *StaffAlerted) GetReason() StaffAlerted_Reason {
+	if x != nil {
+		return x.Reason
+	}
+	return StaffAlerted_REASON_UNSPECIFIED
+}
+
+// A StaffRosterEntry is the tenant's copy of a user's roles, for lists and alerts. It grants no access.
+type StaffRosterEntry struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	Roles         []StaffMember_Role     `protobuf:"varint,2,rep,packed,name=roles,proto3,enum=kith.v1.StaffMember_Role" json:"roles,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StaffRosterEntry) Reset() {
+	*x = StaffRosterEntry{}
+	mi := &file_actors_feature_staff_staff_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StaffRosterEntry) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StaffRosterEntry) ProtoMessage() {}
+
+func (x *StaffRosterEntry) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_staff_staff_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StaffRosterEntry.ProtoReflect.Descriptor instead.
+func (*StaffRosterEntry) Descriptor() ([]byte, []int) {
+	return file_actors_feature_staff_staff_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *StaffRosterEntry) GetUserId() string {
+	if x != nil {
+		return x.UserId
+	}
+	return ""
+}
+
+func (x *StaffRosterEntry) GetRoles() []StaffMember_Role {
 	if x != nil {
 		return x.Roles
 	}
@@ -265,7 +1000,7 @@ type StaffMember struct {
 
 func (x *StaffMember) Reset() {
 	*x = StaffMember{}
-	mi := &file_actors_feature_staff_staff_proto_msgTypes[4]
+	mi := &file_actors_feature_staff_staff_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -277,7 +1012,7 @@ func (x *StaffMember) String() string {
 func (*StaffMember) ProtoMessage() {}
 
 func (x *StaffMember) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_staff_staff_proto_msgTypes[4]
+	mi := &file_actors_feature_staff_staff_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -290,7 +1025,7 @@ func (x *StaffMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StaffMember.ProtoReflect.Descriptor instead.
 func (*StaffMember) Descriptor() ([]byte, []int) {
-	return file_actors_feature_staff_staff_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_staff_staff_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *StaffMember) GetRoles() []StaffMember_Role {
@@ -304,16 +1039,56 @@ var File_actors_feature_staff_staff_proto protoreflect.FileDescriptor
 
 const file_actors_feature_staff_staff_proto_rawDesc = "" +
 	"\n" +
-	" actors/feature/staff/staff.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\x81\x01\n" +
+	" actors/feature/staff/staff.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\x13\n" +
+	"\x11StaffRolesRequest\"{\n" +
+	"\x12StaffRolesResponse\x12/\n" +
+	"\x05roles\x18\x01 \x03(\x0e2\x19.kith.v1.StaffMember.RoleR\x05roles\x124\n" +
+	"\x16second_factor_required\x18\x02 \x01(\bR\x14secondFactorRequired\"\x12\n" +
+	"\x10ListStaffRequest\"H\n" +
+	"\x11ListStaffResponse\x123\n" +
+	"\amembers\x18\x01 \x03(\v2\x19.kith.v1.StaffRosterEntryR\amembers\"\x7f\n" +
+	"\x14SetStaffRolesRequest\x12\x1d\n" +
+	"\n" +
+	"request_id\x18\x01 \x01(\tR\trequestId\x12\x17\n" +
+	"\auser_id\x18\x02 \x01(\tR\x06userId\x12/\n" +
+	"\x05roles\x18\x03 \x03(\x0e2\x19.kith.v1.StaffMember.RoleR\x05roles\"\x17\n" +
+	"\x15SetStaffRolesResponse\"\x81\x01\n" +
 	"\x16GrantStaffRolesRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x17\n" +
 	"\auser_id\x18\x02 \x01(\tR\x06userId\x12/\n" +
 	"\x05roles\x18\x03 \x03(\x0e2\x19.kith.v1.StaffMember.RoleR\x05roles\"\x19\n" +
-	"\x17GrantStaffRolesResponse\"\x13\n" +
-	"\x11StaffRolesRequest\"E\n" +
-	"\x12StaffRolesResponse\x12/\n" +
-	"\x05roles\x18\x01 \x03(\x0e2\x19.kith.v1.StaffMember.RoleR\x05roles\"\xd1\x01\n" +
+	"\x17GrantStaffRolesResponse\"\x92\x01\n" +
+	"\x17ChangeStaffRolesRequest\x12\x17\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\x12+\n" +
+	"\x03add\x18\x02 \x03(\x0e2\x19.kith.v1.StaffMember.RoleR\x03add\x121\n" +
+	"\x06remove\x18\x03 \x03(\x0e2\x19.kith.v1.StaffMember.RoleR\x06remove\"b\n" +
+	"\x16CheckStaffRolesRequest\x12\x17\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\x12/\n" +
+	"\x05roles\x18\x02 \x03(\x0e2\x19.kith.v1.StaffMember.RoleR\x05roles\"\x19\n" +
+	"\x17CheckStaffRolesResponse\"\x14\n" +
+	"\x12StaffRosterRequest\"M\n" +
+	"\x18UpdateStaffRosterRequest\x121\n" +
+	"\x06member\x18\x01 \x01(\v2\x19.kith.v1.StaffRosterEntryR\x06member\"\x1b\n" +
+	"\x19UpdateStaffRosterResponse\"@\n" +
+	"\x11AlertStaffRequest\x12+\n" +
+	"\x05alert\x18\x01 \x01(\v2\x15.kith.v1.StaffAlertedR\x05alert\"\x14\n" +
+	"\x12AlertStaffResponse\" \n" +
+	"\x11StaffRolesChanged:\v\x92\xb5\x18\a\b\x90\b\x10\x02\x18\x01\"\xf8\x01\n" +
+	"\fStaffAlerted\x12\x17\n" +
+	"\acase_id\x18\x01 \x01(\x04R\x06caseId\x12/\n" +
+	"\x05queue\x18\x02 \x01(\x0e2\x19.kith.v1.StaffMember.RoleR\x05queue\x124\n" +
+	"\x06reason\x18\x03 \x01(\x0e2\x1c.kith.v1.StaffAlerted.ReasonR\x06reason\"[\n" +
+	"\x06Reason\x12\x16\n" +
+	"\x12REASON_UNSPECIFIED\x10\x00\x12\n" +
+	"\n" +
+	"\x06SEVERE\x10\x01\x12\x12\n" +
+	"\x0eNEEDS_APPROVAL\x10\x02\x12\f\n" +
+	"\bDUE_SOON\x10\x03\x12\v\n" +
+	"\aOVERDUE\x10\x04:\v\x92\xb5\x18\a\b\x91\b\x10\x02\x18\x01\"\x8a\x01\n" +
+	"\x10StaffRosterEntry\x12\x17\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\x12/\n" +
+	"\x05roles\x18\x02 \x03(\x0e2\x19.kith.v1.StaffMember.RoleR\x05roles:,\x9a\xb5\x18(\b\x91\a\x1a\x1ato record your staff roles0\x01@\x01J\x01\x03X\x01\"\xd1\x01\n" +
 	"\vStaffMember\x12/\n" +
 	"\x05roles\x18\x01 \x03(\x0e2\x19.kith.v1.StaffMember.RoleR\x05roles\"]\n" +
 	"\x04Role\x12\x14\n" +
@@ -322,10 +1097,18 @@ const file_actors_feature_staff_staff_proto_rawDesc = "" +
 	"\tMODERATOR\x10\x02\x12\v\n" +
 	"\aPRIVACY\x10\x03\x12\v\n" +
 	"\aAUDITOR\x10\x04\x12\t\n" +
-	"\x05ADMIN\x10\x05:2\x9a\xb5\x18.\b\x90\a\x1a\x1ato record your staff roles*\aaccount0\x01@\x01X\x012\xbb\x01\n" +
-	"\x05Staff\x12c\n" +
-	"\x05Grant\x12\x1f.kith.v1.GrantStaffRolesRequest\x1a .kith.v1.GrantStaffRolesResponse\"\x17\x8a\xb5\x18\x13\b\x01\x12\auser_id(\x010\x01@\x01p\x06\x12M\n" +
-	"\x05Roles\x12\x1a.kith.v1.StaffRolesRequest\x1a\x1b.kith.v1.StaffRolesResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01B\x90\x01\xaa\xb6\x18|\n" +
+	"\x05ADMIN\x10\x05:2\x9a\xb5\x18.\b\x90\a\x1a\x1ato record your staff roles*\aaccount0\x01@\x01X\x012\xa6\x06\n" +
+	"\x05Staff\x12M\n" +
+	"\x05Roles\x12\x1a.kith.v1.StaffRolesRequest\x1a\x1b.kith.v1.StaffRolesResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12L\n" +
+	"\x04List\x12\x19.kith.v1.ListStaffRequest\x1a\x1a.kith.v1.ListStaffResponse\"\r\x8a\xb5\x18\x06\b\x01@\x01p\x06\x90\x02\x01\x12P\n" +
+	"\x03Set\x12\x1d.kith.v1.SetStaffRolesRequest\x1a\x1e.kith.v1.SetStaffRolesResponse\"\n" +
+	"\x8a\xb5\x18\x06\b\x010\x01@\x01\x12c\n" +
+	"\x05Grant\x12\x1f.kith.v1.GrantStaffRolesRequest\x1a .kith.v1.GrantStaffRolesResponse\"\x17\x8a\xb5\x18\x13\b\x01\x12\auser_id(\x010\x01@\x01p\x06\x12^\n" +
+	"\x06Change\x12 .kith.v1.ChangeStaffRolesRequest\x1a\x1b.kith.v1.StaffRolesResponse\"\x15\x8a\xb5\x18\x11\b\x01\x12\auser_id(\x010\x01@\x01\x12b\n" +
+	"\x05Check\x12\x1f.kith.v1.CheckStaffRolesRequest\x1a .kith.v1.CheckStaffRolesResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12P\n" +
+	"\x06Roster\x12\x1b.kith.v1.StaffRosterRequest\x1a\x1a.kith.v1.ListStaffResponse\"\r\x8a\xb5\x18\x06\b\x04(\x01@\x01\x90\x02\x01\x12c\n" +
+	"\fUpdateRoster\x12!.kith.v1.UpdateStaffRosterRequest\x1a\".kith.v1.UpdateStaffRosterResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12N\n" +
+	"\x05Alert\x12\x1a.kith.v1.AlertStaffRequest\x1a\x1b.kith.v1.AlertStaffResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01B\x90\x01\xaa\xb6\x18|\n" +
 	"\x1ato record your staff roles\x1a>чтобы хранить ваши служебные роли\"\x1e记录你的工作人员角色Z\x0ekith/actors/pbb\x06proto3"
 
 var (
@@ -340,29 +1123,69 @@ func file_actors_feature_staff_staff_proto_rawDescGZIP() []byte {
 	return file_actors_feature_staff_staff_proto_rawDescData
 }
 
-var file_actors_feature_staff_staff_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_actors_feature_staff_staff_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
+var file_actors_feature_staff_staff_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
+var file_actors_feature_staff_staff_proto_msgTypes = make([]protoimpl.MessageInfo, 20)
 var file_actors_feature_staff_staff_proto_goTypes = []any{
-	(StaffMember_Role)(0),           // 0: kith.v1.StaffMember.Role
-	(*GrantStaffRolesRequest)(nil),  // 1: kith.v1.GrantStaffRolesRequest
-	(*GrantStaffRolesResponse)(nil), // 2: kith.v1.GrantStaffRolesResponse
-	(*StaffRolesRequest)(nil),       // 3: kith.v1.StaffRolesRequest
-	(*StaffRolesResponse)(nil),      // 4: kith.v1.StaffRolesResponse
-	(*StaffMember)(nil),             // 5: kith.v1.StaffMember
+	(StaffAlerted_Reason)(0),          // 0: kith.v1.StaffAlerted.Reason
+	(StaffMember_Role)(0),             // 1: kith.v1.StaffMember.Role
+	(*StaffRolesRequest)(nil),         // 2: kith.v1.StaffRolesRequest
+	(*StaffRolesResponse)(nil),        // 3: kith.v1.StaffRolesResponse
+	(*ListStaffRequest)(nil),          // 4: kith.v1.ListStaffRequest
+	(*ListStaffResponse)(nil),         // 5: kith.v1.ListStaffResponse
+	(*SetStaffRolesRequest)(nil),      // 6: kith.v1.SetStaffRolesRequest
+	(*SetStaffRolesResponse)(nil),     // 7: kith.v1.SetStaffRolesResponse
+	(*GrantStaffRolesRequest)(nil),    // 8: kith.v1.GrantStaffRolesRequest
+	(*GrantStaffRolesResponse)(nil),   // 9: kith.v1.GrantStaffRolesResponse
+	(*ChangeStaffRolesRequest)(nil),   // 10: kith.v1.ChangeStaffRolesRequest
+	(*CheckStaffRolesRequest)(nil),    // 11: kith.v1.CheckStaffRolesRequest
+	(*CheckStaffRolesResponse)(nil),   // 12: kith.v1.CheckStaffRolesResponse
+	(*StaffRosterRequest)(nil),        // 13: kith.v1.StaffRosterRequest
+	(*UpdateStaffRosterRequest)(nil),  // 14: kith.v1.UpdateStaffRosterRequest
+	(*UpdateStaffRosterResponse)(nil), // 15: kith.v1.UpdateStaffRosterResponse
+	(*AlertStaffRequest)(nil),         // 16: kith.v1.AlertStaffRequest
+	(*AlertStaffResponse)(nil),        // 17: kith.v1.AlertStaffResponse
+	(*StaffRolesChanged)(nil),         // 18: kith.v1.StaffRolesChanged
+	(*StaffAlerted)(nil),              // 19: kith.v1.StaffAlerted
+	(*StaffRosterEntry)(nil),          // 20: kith.v1.StaffRosterEntry
+	(*StaffMember)(nil),               // 21: kith.v1.StaffMember
 }
 var file_actors_feature_staff_staff_proto_depIdxs = []int32{
-	0, // 0: kith.v1.GrantStaffRolesRequest.roles:type_name -> kith.v1.StaffMember.Role
-	0, // 1: kith.v1.StaffRolesResponse.roles:type_name -> kith.v1.StaffMember.Role
-	0, // 2: kith.v1.StaffMember.roles:type_name -> kith.v1.StaffMember.Role
-	1, // 3: kith.v1.Staff.Grant:input_type -> kith.v1.GrantStaffRolesRequest
-	3, // 4: kith.v1.Staff.Roles:input_type -> kith.v1.StaffRolesRequest
-	2, // 5: kith.v1.Staff.Grant:output_type -> kith.v1.GrantStaffRolesResponse
-	4, // 6: kith.v1.Staff.Roles:output_type -> kith.v1.StaffRolesResponse
-	5, // [5:7] is the sub-list for method output_type
-	3, // [3:5] is the sub-list for method input_type
-	3, // [3:3] is the sub-list for extension type_name
-	3, // [3:3] is the sub-list for extension extendee
-	0, // [0:3] is the sub-list for field type_name
+	1,  // 0: kith.v1.StaffRolesResponse.roles:type_name -> kith.v1.StaffMember.Role
+	20, // 1: kith.v1.ListStaffResponse.members:type_name -> kith.v1.StaffRosterEntry
+	1,  // 2: kith.v1.SetStaffRolesRequest.roles:type_name -> kith.v1.StaffMember.Role
+	1,  // 3: kith.v1.GrantStaffRolesRequest.roles:type_name -> kith.v1.StaffMember.Role
+	1,  // 4: kith.v1.ChangeStaffRolesRequest.add:type_name -> kith.v1.StaffMember.Role
+	1,  // 5: kith.v1.ChangeStaffRolesRequest.remove:type_name -> kith.v1.StaffMember.Role
+	1,  // 6: kith.v1.CheckStaffRolesRequest.roles:type_name -> kith.v1.StaffMember.Role
+	20, // 7: kith.v1.UpdateStaffRosterRequest.member:type_name -> kith.v1.StaffRosterEntry
+	19, // 8: kith.v1.AlertStaffRequest.alert:type_name -> kith.v1.StaffAlerted
+	1,  // 9: kith.v1.StaffAlerted.queue:type_name -> kith.v1.StaffMember.Role
+	0,  // 10: kith.v1.StaffAlerted.reason:type_name -> kith.v1.StaffAlerted.Reason
+	1,  // 11: kith.v1.StaffRosterEntry.roles:type_name -> kith.v1.StaffMember.Role
+	1,  // 12: kith.v1.StaffMember.roles:type_name -> kith.v1.StaffMember.Role
+	2,  // 13: kith.v1.Staff.Roles:input_type -> kith.v1.StaffRolesRequest
+	4,  // 14: kith.v1.Staff.List:input_type -> kith.v1.ListStaffRequest
+	6,  // 15: kith.v1.Staff.Set:input_type -> kith.v1.SetStaffRolesRequest
+	8,  // 16: kith.v1.Staff.Grant:input_type -> kith.v1.GrantStaffRolesRequest
+	10, // 17: kith.v1.Staff.Change:input_type -> kith.v1.ChangeStaffRolesRequest
+	11, // 18: kith.v1.Staff.Check:input_type -> kith.v1.CheckStaffRolesRequest
+	13, // 19: kith.v1.Staff.Roster:input_type -> kith.v1.StaffRosterRequest
+	14, // 20: kith.v1.Staff.UpdateRoster:input_type -> kith.v1.UpdateStaffRosterRequest
+	16, // 21: kith.v1.Staff.Alert:input_type -> kith.v1.AlertStaffRequest
+	3,  // 22: kith.v1.Staff.Roles:output_type -> kith.v1.StaffRolesResponse
+	5,  // 23: kith.v1.Staff.List:output_type -> kith.v1.ListStaffResponse
+	7,  // 24: kith.v1.Staff.Set:output_type -> kith.v1.SetStaffRolesResponse
+	9,  // 25: kith.v1.Staff.Grant:output_type -> kith.v1.GrantStaffRolesResponse
+	3,  // 26: kith.v1.Staff.Change:output_type -> kith.v1.StaffRolesResponse
+	12, // 27: kith.v1.Staff.Check:output_type -> kith.v1.CheckStaffRolesResponse
+	5,  // 28: kith.v1.Staff.Roster:output_type -> kith.v1.ListStaffResponse
+	15, // 29: kith.v1.Staff.UpdateRoster:output_type -> kith.v1.UpdateStaffRosterResponse
+	17, // 30: kith.v1.Staff.Alert:output_type -> kith.v1.AlertStaffResponse
+	22, // [22:31] is the sub-list for method output_type
+	13, // [13:22] is the sub-list for method input_type
+	13, // [13:13] is the sub-list for extension type_name
+	13, // [13:13] is the sub-list for extension extendee
+	0,  // [0:13] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_staff_staff_proto_init() }
@@ -376,8 +1199,8 @@ func file_actors_feature_staff_staff_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_staff_staff_proto_rawDesc), len(file_actors_feature_staff_staff_proto_rawDesc)),
-			NumEnums:      1,
-			NumMessages:   5,
+			NumEnums:      2,
+			NumMessages:   20,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

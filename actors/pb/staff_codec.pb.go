@@ -3,6 +3,60 @@
 
 package pb
 
+func (m *StaffRolesRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *StaffRolesRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *StaffRolesRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *StaffRolesRequest) UnmarshalVT(b []byte) error  { return ProtoMerge(m, b) }
+func (m *StaffRolesRequest) CloneVT() *StaffRolesRequest { return ProtoClone(m).(*StaffRolesRequest) }
+
+func (m *StaffRolesResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *StaffRolesResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *StaffRolesResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *StaffRolesResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *StaffRolesResponse) CloneVT() *StaffRolesResponse {
+	return ProtoClone(m).(*StaffRolesResponse)
+}
+
+func (m *ListStaffRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *ListStaffRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ListStaffRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *ListStaffRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ListStaffRequest) CloneVT() *ListStaffRequest { return ProtoClone(m).(*ListStaffRequest) }
+
+func (m *ListStaffResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *ListStaffResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ListStaffResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *ListStaffResponse) UnmarshalVT(b []byte) error  { return ProtoMerge(m, b) }
+func (m *ListStaffResponse) CloneVT() *ListStaffResponse { return ProtoClone(m).(*ListStaffResponse) }
+
+func (m *SetStaffRolesRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *SetStaffRolesRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *SetStaffRolesRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *SetStaffRolesRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *SetStaffRolesRequest) CloneVT() *SetStaffRolesRequest {
+	return ProtoClone(m).(*SetStaffRolesRequest)
+}
+
+func (m *SetStaffRolesResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *SetStaffRolesResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *SetStaffRolesResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *SetStaffRolesResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *SetStaffRolesResponse) CloneVT() *SetStaffRolesResponse {
+	return ProtoClone(m).(*SetStaffRolesResponse)
+}
+
 func (m *GrantStaffRolesRequest) SizeVT() int                { return ProtoSize(m) }
 func (m *GrantStaffRolesRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
 func (m *GrantStaffRolesRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
@@ -23,23 +77,105 @@ func (m *GrantStaffRolesResponse) CloneVT() *GrantStaffRolesResponse {
 	return ProtoClone(m).(*GrantStaffRolesResponse)
 }
 
-func (m *StaffRolesRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *StaffRolesRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *StaffRolesRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *ChangeStaffRolesRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *ChangeStaffRolesRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ChangeStaffRolesRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *StaffRolesRequest) UnmarshalVT(b []byte) error  { return ProtoMerge(m, b) }
-func (m *StaffRolesRequest) CloneVT() *StaffRolesRequest { return ProtoClone(m).(*StaffRolesRequest) }
+func (m *ChangeStaffRolesRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ChangeStaffRolesRequest) CloneVT() *ChangeStaffRolesRequest {
+	return ProtoClone(m).(*ChangeStaffRolesRequest)
+}
 
-func (m *StaffRolesResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *StaffRolesResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *StaffRolesResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *CheckStaffRolesRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *CheckStaffRolesRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *CheckStaffRolesRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *StaffRolesResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *StaffRolesResponse) CloneVT() *StaffRolesResponse {
-	return ProtoClone(m).(*StaffRolesResponse)
+func (m *CheckStaffRolesRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *CheckStaffRolesRequest) CloneVT() *CheckStaffRolesRequest {
+	return ProtoClone(m).(*CheckStaffRolesRequest)
 }
+
+func (m *CheckStaffRolesResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *CheckStaffRolesResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *CheckStaffRolesResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *CheckStaffRolesResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *CheckStaffRolesResponse) CloneVT() *CheckStaffRolesResponse {
+	return ProtoClone(m).(*CheckStaffRolesResponse)
+}
+
+func (m *StaffRosterRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *StaffRosterRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *StaffRosterRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *StaffRosterRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *StaffRosterRequest) CloneVT() *StaffRosterRequest {
+	return ProtoClone(m).(*StaffRosterRequest)
+}
+
+func (m *UpdateStaffRosterRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *UpdateStaffRosterRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *UpdateStaffRosterRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *UpdateStaffRosterRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *UpdateStaffRosterRequest) CloneVT() *UpdateStaffRosterRequest {
+	return ProtoClone(m).(*UpdateStaffRosterRequest)
+}
+
+func (m *UpdateStaffRosterResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *UpdateStaffRosterResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *UpdateStaffRosterResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *UpdateStaffRosterResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *UpdateStaffRosterResponse) CloneVT() *UpdateStaffRosterResponse {
+	return ProtoClone(m).(*UpdateStaffRosterResponse)
+}
+
+func (m *AlertStaffRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *AlertStaffRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *AlertStaffRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *AlertStaffRequest) UnmarshalVT(b []byte) error  { return ProtoMerge(m, b) }
+func (m *AlertStaffRequest) CloneVT() *AlertStaffRequest { return ProtoClone(m).(*AlertStaffRequest) }
+
+func (m *AlertStaffResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *AlertStaffResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *AlertStaffResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *AlertStaffResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *AlertStaffResponse) CloneVT() *AlertStaffResponse {
+	return ProtoClone(m).(*AlertStaffResponse)
+}
+
+func (m *StaffRolesChanged) SizeVT() int                { return ProtoSize(m) }
+func (m *StaffRolesChanged) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *StaffRolesChanged) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *StaffRolesChanged) UnmarshalVT(b []byte) error  { return ProtoMerge(m, b) }
+func (m *StaffRolesChanged) CloneVT() *StaffRolesChanged { return ProtoClone(m).(*StaffRolesChanged) }
+
+func (m *StaffAlerted) SizeVT() int                                  { return ProtoSize(m) }
+func (m *StaffAlerted) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
+func (m *StaffAlerted) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
+func (m *StaffAlerted) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
+func (m *StaffAlerted) CloneVT() *StaffAlerted                       { return ProtoClone(m).(*StaffAlerted) }
+
+func (m *StaffRosterEntry) SizeVT() int                { return ProtoSize(m) }
+func (m *StaffRosterEntry) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *StaffRosterEntry) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *StaffRosterEntry) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *StaffRosterEntry) CloneVT() *StaffRosterEntry { return ProtoClone(m).(*StaffRosterEntry) }
 
 func (m *StaffMember) SizeVT() int                                  { return ProtoSize(m) }
 func (m *StaffMember) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }

@@ -512,6 +512,7 @@ type Case struct {
 	TribeId      uint64                  `protobuf:"varint,9,opt,name=tribe_id,json=tribeId,proto3" json:"tribe_id,omitempty"` // The tribe whose moderators handle the case, or 0.
 	Severe       bool                    `protobuf:"varint,10,opt,name=severe,proto3" json:"severe,omitempty"`                 // Whether a report has the reason CHILD_SAFETY or ILLEGAL.
 	Automated    bool                    `protobuf:"varint,11,opt,name=automated,proto3" json:"automated,omitempty"`           // Whether a detector reported the item.
+	Confidential bool                    `protobuf:"varint,30,opt,name=confidential,proto3" json:"confidential,omitempty"`     // Whether a legal order forbids telling the user about the case.
 	Reporters    uint32                  `protobuf:"varint,12,opt,name=reporters,proto3" json:"reporters,omitempty"`
 	OpenedAt     int64                   `protobuf:"varint,13,opt,name=opened_at,json=openedAt,proto3" json:"opened_at,omitempty"`
 	DueAt        int64                   `protobuf:"varint,14,opt,name=due_at,json=dueAt,proto3" json:"due_at,omitempty"`
@@ -634,6 +635,13 @@ func (x *Case) GetSevere() bool {
 func (x *Case) GetAutomated() bool {
 	if x != nil {
 		return x.Automated
+	}
+	return false
+}
+
+func (x *Case) GetConfidential() bool {
+	if x != nil {
+		return x.Confidential
 	}
 	return false
 }
@@ -1291,7 +1299,7 @@ var File_actors_trust_trust_proto protoreflect.FileDescriptor
 
 const file_actors_trust_trust_proto_rawDesc = "" +
 	"\n" +
-	"\x18actors/trust/trust.proto\x12\akith.v1\x1a&actors/feature/messages/messages.proto\x1a(actors/feature/sanctions/sanctions.proto\x1a actors/feature/staff/staff.proto\x1a\x17actors/pb/options.proto\"\xd1\n" +
+	"\x18actors/trust/trust.proto\x12\akith.v1\x1a&actors/feature/messages/messages.proto\x1a(actors/feature/sanctions/sanctions.proto\x1a actors/feature/staff/staff.proto\x1a\x17actors/pb/options.proto\"\xf5\n" +
 	"\n" +
 	"\x04Case\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12&\n" +
@@ -1305,7 +1313,8 @@ const file_actors_trust_trust_proto_rawDesc = "" +
 	"\btribe_id\x18\t \x01(\x04R\atribeId\x12\x16\n" +
 	"\x06severe\x18\n" +
 	" \x01(\bR\x06severe\x12\x1c\n" +
-	"\tautomated\x18\v \x01(\bR\tautomated\x12\x1c\n" +
+	"\tautomated\x18\v \x01(\bR\tautomated\x12\"\n" +
+	"\fconfidential\x18\x1e \x01(\bR\fconfidential\x12\x1c\n" +
 	"\treporters\x18\f \x01(\rR\treporters\x12\x1b\n" +
 	"\topened_at\x18\r \x01(\x03R\bopenedAt\x12\x15\n" +
 	"\x06due_at\x18\x0e \x01(\x03R\x05dueAt\x12\x1a\n" +

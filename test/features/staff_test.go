@@ -54,9 +54,7 @@ func TestStaff_PrivacyTextDisclosesSingleStaff(t *testing.T) {
 	t.Parallel()
 	for _, single := range []bool{false, true} {
 		p, _ := policy.Profile("standard") // The profile always exists.
-		if err := p.Set("single_staff", single); err != nil {
-			t.Fatal(err)
-		}
+		policy.KeyOf("single_staff").Set(&p, single)
 		if got := strings.Contains(legal.DataInventory("ru", &p), "только один сотрудник"); got != single {
 			t.Errorf("the text has the notice: %t, want %t", got, single)
 		}

@@ -91,7 +91,7 @@ inConsole(
     await page.presses('Reinstate');
     await page.sees('Reinstated.');
     await page.follows('Audit log');
-    await page.getByRole('row', { name: 'sign out a device u:ann' }).waitFor();
+    await page.getByRole('row', { name: 'user.sign_out ann' }).waitFor();
 
     await page.follows('Backups');
     await page.getByRole('textbox').fill('monday');
@@ -127,7 +127,7 @@ inConsole('each page of the console has no barriers, and its curl works', async 
     backups: 'No backups yet',
     cluster: 'This is a single server',
     log: 'Warnings and errors',
-    inspections: 'listed users',
+    audit: 'user.list',
     configuration: '(not shown)',
   };
   for (const [i, [path, text]] of Object.entries(pages).entries()) {

@@ -32,6 +32,7 @@ import './folders.test.mjs';
 import './groups.test.mjs';
 import './public.test.mjs';
 import './roles.test.mjs';
+import './audit.test.mjs';
 import './search.test.mjs';
 import './catchup.test.mjs';
 import './push.test.mjs';

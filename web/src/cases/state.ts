@@ -14,10 +14,12 @@ export const ownCases = userResource<readonly OwnCase[]>({
 
 export const unreadCases = computed(() => ownCases.value.filter((c) => c.unread).length);
 
-export const staffRoles = userResource<readonly StaffMemberRole[]>({
+/** staffRoles is ['LOCKED'] for staff who must first turn on two-step verification. */
+export const staffRoles = userResource<readonly (StaffMemberRole | 'LOCKED')[]>({
   key: 'roles',
   first: [],
-  events: [],
-  ask: async (call) => (await call('Staff.Roles', {})).roles ?? [],
+  events: ['StaffRolesChanged', 'CredentialsChanged'],
+  ask: (call) =>
+    call('Staff.Roles', {}).then((r) => (r.second_factor_required ? ['LOCKED' as const] : (r.roles ?? []))),
   after: (there) => there,
 });

@@ -18,7 +18,8 @@ import { Configuration, Log } from './process.tsx';
 import { Report as OneReport, Reports } from './reports.tsx';
 import { Backups, Storage } from './storage.tsx';
 import { Tenant, Tenants } from './tenants.tsx';
-import { Inspections, User, Users } from './users.tsx';
+import { AuditLog } from './audit.tsx';
+import { User, Users } from './users.tsx';
 
 interface NavItem {
   path: string;
@@ -44,7 +45,7 @@ const places: NavItem[] = [
   { path: 'cluster', name: 'Cluster', icon: 'globe', All: Cluster },
   { path: 'backups', name: 'Backups', icon: 'box', All: Backups },
   { path: 'log', name: 'Logs', icon: 'file', All: Log },
-  { path: 'inspections', name: 'Audit log', icon: 'eye', All: Inspections },
+  { path: 'audit', name: 'Audit log', icon: 'eye', All: AuditLog },
   { path: 'configuration', name: 'Configuration', icon: 'settings', All: Configuration },
 ];
 

@@ -1,8 +1,8 @@
-// The user pages and the audit log.
+// The user pages.
 
 import { ageOf, AgeReports, type Age } from './ages.tsx';
 import { apiRequest, noPolling, tenant, useQuery } from './api.ts';
-import { formatDay, formatTimestamp, formatDateTime } from './metrics.ts';
+import { formatDay, formatDateTime } from './metrics.ts';
 import {
   runAction,
   InputForm,
@@ -13,7 +13,6 @@ import {
   Table,
   showToast,
   toUser,
-  useFilter,
   usePages,
   UserLink,
   type ResultPage,
@@ -40,7 +39,7 @@ interface Person {
 
 export const AuditNotice = () => (
   <>
-    Access is <a href="#/inspections">audited</a>.
+    Access is <a href="#/audit">audited</a>.
   </>
 );
 
@@ -202,45 +201,6 @@ export function User({ id }: { id: string }) {
                   ),
                   'num',
                 ],
-              ]}
-            />
-          </Card>
-        </>
-      )}
-    </Page>
-  );
-}
-
-interface Inspection {
-  at: string;
-  operator: string;
-  tenant?: string;
-  reason: string;
-  about?: string;
-}
-
-export function Inspections() {
-  const [filter, has] = useFilter();
-  return (
-    <Page
-      title="Audit log"
-      says="The last 1,000 times an operator viewed or changed user data. Audit records are never deleted."
-      asked={useQuery<{ inspections: Inspection[] }>('inspections', undefined, noPolling)}
-    >
-      {({ inspections }) => (
-        <>
-          <div class="asks">{filter}</div>
-          <Card>
-            <Table
-              of="Audit log"
-              rows={inspections.filter(has)}
-              none={['eye', 'No audit records.']}
-              columns={[
-                ['Time', (i) => formatTimestamp(i.at)],
-                ['Operator', (i) => i.operator],
-                ['Tenant', (i) => i.tenant ?? 'all'],
-                ['Action or reason', (i) => i.reason, 'long'],
-                ['Target', (i) => i.about ?? '–'],
               ]}
             />
           </Card>

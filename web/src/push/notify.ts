@@ -56,6 +56,7 @@ function routeOf({ conversation_id, seq, post, tag, user_id }: PushPayload) {
   if (tag === 'i' || tag === 'm') return '#/'; // A secret chat's push does not say which chat it is for.
   if (tag.startsWith('p:'))
     return user_id && tag !== 'p:follow-request' ? `#/people/${encodeURIComponent(user_id)}` : '#/people-activity';
+  if (tag === 's:staff') return '#/staff';
   if (tag === 's:sign-in') return '#/settings/devices';
   if (tag === 's:export' || tag === 's:download') return '#/settings/terms';
   if (tag.startsWith('s:')) return '#/settings/security';

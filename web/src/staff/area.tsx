@@ -4,6 +4,7 @@
 import { signal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import type { StaffMemberRole } from '../api/types.gen.ts';
+import { SecondFactorRequired } from '../audit/team.tsx';
 import { staffRoles } from '../cases/state.ts';
 import { t } from '../i18n/all.ts';
 import { navigate, toStaff, toTribe } from '../route.ts';
@@ -65,6 +66,7 @@ export function StaffArea({ page, tribe }: { page: string; tribe?: number }) {
         )}
         {hasQueue && <Queue key={tribe ?? queue} source={{ queue, tribe_id: tribe }} selected={caseId} handle={list} />}
         {!tribe && !roles.length && <NoAccess />}
+        {roles.includes('LOCKED') && <SecondFactorRequired />}
         {menu.length > 0 && (
           <nav class="menu staff-menu" aria-label={strings.tools} onKeyDown={moveFocus}>
             {menu.map(([key, { icon, title }]) => (

@@ -39,7 +39,8 @@ export function Queue({ source, selected, handle }: Props) {
   const { list, again, more } = usePagedQuery(
     (cursor) => call('Cases.List', { ...source, cursor }),
     (page) => page.cases,
-    (event) => event.type === 'ReportsChanged' && event.conversation === source.tribe_id,
+    (event) =>
+      event.type === 'StaffAlerted' || (event.type === 'ReportsChanged' && event.conversation === source.tribe_id),
     (c) => c.id,
   );
   usePolling(again);

@@ -2,6 +2,9 @@
 
 import type { ComponentType } from 'preact';
 import type { StaffMemberRole } from '../api/types.gen.ts';
+import { AuditLog } from '../audit/log.tsx';
+import { strings as audit } from '../audit/strings.ts';
+import { Team } from '../audit/team.tsx';
 import type { IconName } from '../ui/icons.tsx';
 
 export interface Section {
@@ -13,4 +16,7 @@ export interface Section {
 }
 
 /** sections are in menu order. A section's URL is #/staff/KEY. */
-export const sections: Record<string, Section> = {};
+export const sections: Record<string, Section> = {
+  team: { icon: 'people', roles: ['ADMIN'], title: () => audit.team, Page: Team },
+  audit: { icon: 'eye', roles: ['AUDITOR'], title: () => audit.auditLog, Page: AuditLog },
+};

@@ -1,0 +1,52 @@
+// The tenant's audit log.
+
+import { noPolling, tenant, useQuery } from './api.ts';
+import { Card, Page, Table, usePages } from './components.tsx';
+import { formatTimestamp } from './metrics.ts';
+
+interface Entry {
+  at: string;
+  actor: string;
+  action: string;
+  subject?: string;
+  case?: number;
+  detail?: string;
+  confidential?: boolean;
+  single_staff?: boolean;
+}
+
+const details = (e: Entry) =>
+  [e.case && `case ${e.case}`, e.detail, e.confidential && 'confidential', e.single_staff && 'no second approver']
+    .filter(Boolean)
+    .join(' · ');
+
+export function AuditLog() {
+  const [cursor, pager] = usePages('');
+  return (
+    <Page
+      title="Audit log"
+      says="What staff and operators did in this tenant, newest first. To search or verify the log, use kith audit."
+      asked={useQuery<{ entries: Entry[]; cursor?: string }>('audit', { tenant: tenant.value, cursor }, noPolling)}
+    >
+      {(page) => (
+        <>
+          <Card>
+            <Table
+              of="Audit log"
+              rows={page.entries}
+              none={['eye', 'No entries.']}
+              columns={[
+                ['Time', (e) => formatTimestamp(e.at)],
+                ['Actor', (e) => e.actor],
+                ['Action', (e) => e.action],
+                ['User', (e) => e.subject ?? '–'],
+                ['Details', (e) => details(e) || '–', 'long'],
+              ]}
+            />
+          </Card>
+          {pager({ next: page.cursor })}
+        </>
+      )}
+    </Page>
+  );
+}
