@@ -1,6 +1,5 @@
 // The user pages.
 
-import { ageOf, AgeReports, type Age } from './ages.tsx';
 import { apiRequest, noPolling, tenant, useQuery } from './api.ts';
 import { formatDay, formatDateTime } from './metrics.ts';
 import {
@@ -34,7 +33,6 @@ interface Person {
   used?: string;
   suspended_for?: string;
   devices: Device[];
-  age?: Age;
 }
 
 export const AuditNotice = () => (
@@ -46,8 +44,6 @@ export const AuditNotice = () => (
 const State = ({ of: p }: { of: Person }) =>
   p.suspended_for ? (
     <span class="chip bad">Suspended</span>
-  ) : p.age?.frozen_until ? (
-    <span class="chip bad">Frozen</span>
   ) : p.online ? (
     <span class="chip good">Online</span>
   ) : (
@@ -161,10 +157,8 @@ export function User({ id }: { id: string }) {
                   <State of={p} /> {p.suspended_for}
                 </>
               ),
-              ...(p.age && { Age: ageOf(p.age) }),
             }}
           />
-          {p.age && <AgeReports id={id} age={p.age} does={does} />}
           <Card
             title="Devices"
             beside={
