@@ -367,7 +367,7 @@ const (
 	CaseDecision_DISMISS             CaseDecision_Outcome = 1  // Report: take no action.
 	CaseDecision_REMOVE              CaseDecision_Outcome = 2  // Report: delete the content for everyone.
 	CaseDecision_SANCTION            CaseDecision_Outcome = 3  // Report: limit or suspend the user, or delist the conversation.
-	CaseDecision_CORRECT_AGE         CaseDecision_Outcome = 4  // Report or support: set the user's date of birth.
+	CaseDecision_CORRECT_AGE         CaseDecision_Outcome = 4  // Report, support or rights: set the user's date of birth.
 	CaseDecision_UPHOLD              CaseDecision_Outcome = 5  // Appeal: keep the sanction.
 	CaseDecision_LIFT                CaseDecision_Outcome = 6  // Appeal: lift the sanction.
 	CaseDecision_ANSWER              CaseDecision_Outcome = 7  // Close the case with an answer.
@@ -379,6 +379,8 @@ const (
 	CaseDecision_HOLD                CaseDecision_Outcome = 13 // Legal: preserve a copy of the user's data.
 	CaseDecision_DISCLOSE            CaseDecision_Outcome = 14 // Legal: allow the download of that copy.
 	CaseDecision_NOTIFY              CaseDecision_Outcome = 15 // Incident: notify users.
+	CaseDecision_RESTORE_ACCESS      CaseDecision_Outcome = 65 // Rights: move the requester's sign-in method to the account that they lost.
+	CaseDecision_ERASE_UNDERAGE      CaseDecision_Outcome = 66 // Report, support or rights: erase the account of a user who is too young.
 )
 
 // Enum value maps for CaseDecision_Outcome.
@@ -400,6 +402,8 @@ var (
 		13: "HOLD",
 		14: "DISCLOSE",
 		15: "NOTIFY",
+		65: "RESTORE_ACCESS",
+		66: "ERASE_UNDERAGE",
 	}
 	CaseDecision_Outcome_value = map[string]int32{
 		"OUTCOME_UNSPECIFIED": 0,
@@ -418,6 +422,8 @@ var (
 		"HOLD":                13,
 		"DISCLOSE":            14,
 		"NOTIFY":              15,
+		"RESTORE_ACCESS":      65,
+		"ERASE_UNDERAGE":      66,
 	}
 )
 
@@ -1015,6 +1021,8 @@ type CaseDecision struct {
 	// The explanation for the sanctioned user or the requester, up to 4,096 characters. Reporters do not
 	// receive it. Required except with DISMISS.
 	Statement     string        `protobuf:"bytes,2,opt,name=statement,proto3" json:"statement,omitempty"`
+	BirthDate     string        `protobuf:"bytes,65,opt,name=birth_date,json=birthDate,proto3" json:"birth_date,omitempty"`             // With CORRECT_AGE, in the form YYYY-MM-DD. It is not stored.
+	LostUserId    string        `protobuf:"bytes,66,opt,name=lost_user_id,json=lostUserId,proto3" json:"lost_user_id,omitempty"`        // With RESTORE_ACCESS. Only the pending proposal stores it.
 	Sanction      Sanction_Kind `protobuf:"varint,3,opt,name=sanction,proto3,enum=kith.v1.Sanction_Kind" json:"sanction,omitempty"`     // With SANCTION.
 	DurationHours uint32        `protobuf:"varint,4,opt,name=duration_hours,json=durationHours,proto3" json:"duration_hours,omitempty"` // With SANCTION. Zero means until it is lifted.
 	RemoveContent bool          `protobuf:"varint,5,opt,name=remove_content,json=removeContent,proto3" json:"remove_content,omitempty"` // With SANCTION: also deletes the reported content.
@@ -1062,6 +1070,20 @@ func (x *CaseDecision) GetOutcome() CaseDecision_Outcome {
 func (x *CaseDecision) GetStatement() string {
 	if x != nil {
 		return x.Statement
+	}
+	return ""
+}
+
+func (x *CaseDecision) GetBirthDate() string {
+	if x != nil {
+		return x.BirthDate
+	}
+	return ""
+}
+
+func (x *CaseDecision) GetLostUserId() string {
+	if x != nil {
+		return x.LostUserId
 	}
 	return ""
 }
@@ -1416,13 +1438,17 @@ const file_actors_trust_trust_proto_rawDesc = "" +
 	"\acontext\x18\x03 \x01(\bR\acontext\x12\x1e\n" +
 	"\n" +
 	"unverified\x18\x04 \x01(\bR\n" +
-	"unverified\"\xc8\x03\n" +
+	"unverified\"\xb1\x04\n" +
 	"\fCaseDecision\x127\n" +
 	"\aoutcome\x18\x01 \x01(\x0e2\x1d.kith.v1.CaseDecision.OutcomeR\aoutcome\x12\x1c\n" +
-	"\tstatement\x18\x02 \x01(\tR\tstatement\x122\n" +
+	"\tstatement\x18\x02 \x01(\tR\tstatement\x12\x1d\n" +
+	"\n" +
+	"birth_date\x18A \x01(\tR\tbirthDate\x12 \n" +
+	"\flost_user_id\x18B \x01(\tR\n" +
+	"lostUserId\x122\n" +
 	"\bsanction\x18\x03 \x01(\x0e2\x16.kith.v1.Sanction.KindR\bsanction\x12%\n" +
 	"\x0eduration_hours\x18\x04 \x01(\rR\rdurationHours\x12%\n" +
-	"\x0eremove_content\x18\x05 \x01(\bR\rremoveContent\"\xde\x01\n" +
+	"\x0eremove_content\x18\x05 \x01(\bR\rremoveContent\"\x86\x02\n" +
 	"\aOutcome\x12\x17\n" +
 	"\x13OUTCOME_UNSPECIFIED\x10\x00\x12\v\n" +
 	"\aDISMISS\x10\x01\x12\n" +
@@ -1446,7 +1472,9 @@ const file_actors_trust_trust_proto_rawDesc = "" +
 	"\x04HOLD\x10\r\x12\f\n" +
 	"\bDISCLOSE\x10\x0e\x12\n" +
 	"\n" +
-	"\x06NOTIFY\x10\x0f\"\xd6\x01\n" +
+	"\x06NOTIFY\x10\x0f\x12\x12\n" +
+	"\x0eRESTORE_ACCESS\x10A\x12\x12\n" +
+	"\x0eERASE_UNDERAGE\x10B\"\xd6\x01\n" +
 	"\bCaseUser\x12\x14\n" +
 	"\x05party\x18\x01 \x01(\bR\x05party\x12\x16\n" +
 	"\x06erased\x18\x02 \x01(\bR\x06erased\x12!\n" +
@@ -1466,8 +1494,48 @@ const file_actors_trust_trust_proto_rawDesc = "" +
 	"\x05Level\x12\x15\n" +
 	"\x11LEVEL_UNSPECIFIED\x10\x00\x12\f\n" +
 	"\bDUE_SOON\x10\x01\x12\v\n" +
-	"\aOVERDUE\x10\x02:\r\x92\xb5\x18\t\b\x81\b\x10\x02\x18\x01 \x01B\xd6\x03\xaa\xb6\x18\xc1\x03\n" +
-	"ato handle reports, appeals and requests; a case under staff review outlives the accounts involved\x1a\xf6\x01чтобы рассматривать жалобы, апелляции и запросы; обращение, которое рассматривают сотрудники, сохраняется и после удаления аккаунтов\"c处理举报、申诉和请求；工作人员审核中的工单在相关账号注销后仍会保留Z\x0ekith/actors/pbb\x06proto3"
+	"\aOVERDUE\x10\x02:\r\x92\xb5\x18\t\b\x81\b\x10\x02\x18\x01 \x01B\xe8\x11\xaa\xb6\x18\xc1\x03\n" +
+	"ato handle reports, appeals and requests; a case under staff review outlives the accounts involved\x1a\xf6\x01чтобы рассматривать жалобы, апелляции и запросы; обращение, которое рассматривают сотрудники, сохраняется и после удаления аккаунтов\"c处理举报、申诉和请求；工作人员审核中的工单在相关账号注销后仍会保留\xaa\xb6\x18$\n" +
+	"\x06appeal\x1a\x12апелляция\"\x06申诉\xaa\xb6\x18$\n" +
+	"\aauditor\x1a\x0eаудитор\"\t审计员\xaa\xb6\x18#\n" +
+	"\x05cases\x1a\x12обращения\"\x06工单\xaa\xb6\x18D\n" +
+	"\vcorrect age\x1a'исправление возраста\"\f更正年龄\xaa\xb6\x18)\n" +
+	"\acorrect\x1a\x16исправление\"\x06更正\xaa\xb6\x18\"\n" +
+	"\bdecision\x1a\x0eрешение\"\x06决定\xaa\xb6\x18&\n" +
+	"\bdisclose\x1a\x12раскрытие\"\x06披露\xaa\xb6\x18&\n" +
+	"\adismiss\x1a\rбез мер\"\f不予处理\xaa\xb6\x18!\n" +
+	"\x05erase\x1a\x10стирание\"\x06清除\xaa\xb6\x180\n" +
+	"\bevidence\x1a\x1cдоказательство\"\x06证据\xaa\xb6\x18\"\n" +
+	"\x06export\x1a\x10выгрузка\"\x06导出\xaa\xb6\x18'\n" +
+	"\textension\x1a\x12продление\"\x06延期\xaa\xb6\x186\n" +
+	"\tfalse age\x1a\x1bложный возраст\"\f虚假年龄\xaa\xb6\x181\n" +
+	"\x04hold\x1a!сохранение данных\"\x06保全\xaa\xb6\x18*\n" +
+	"\bincident\x1a\x10инцидент\"\f安全事件\xaa\xb6\x182\n" +
+	"\x05legal\x1a\x1bзапрос властей\"\f法律命令\xaa\xb6\x18\x1c\n" +
+	"\x04lift\x1a\fотмена\"\x06撤销\xaa\xb6\x18*\n" +
+	"\tmoderator\x1a\x12модератор\"\t审核员\xaa\xb6\x18 \n" +
+	"\x04move\x1a\x10передача\"\x06转交\xaa\xb6\x18\x1e\n" +
+	"\x04note\x1a\x0eзаметка\"\x06备注\xaa\xb6\x18(\n" +
+	"\x06notify\x1a\x16уведомление\"\x06通知\xaa\xb6\x18%\n" +
+	"\aoutcome\x1a\x12результат\"\x06结果\xaa\xb6\x18G\n" +
+	"\bproposal\x1a'предложенное решение\"\x12待批准的决定\xaa\xb6\x18\x1c\n" +
+	"\x06refuse\x1a\n" +
+	"отказ\"\x06拒绝\xaa\xb6\x18)\n" +
+	"\trejection\x1a\x14отклонение\"\x06驳回\xaa\xb6\x18\"\n" +
+	"\x06remove\x1a\x10удаление\"\x06移除\xaa\xb6\x18\x1b\n" +
+	"\x05reply\x1a\n" +
+	"ответ\"\x06回复\xaa\xb6\x18\x1e\n" +
+	"\x06report\x1a\fжалоба\"\x06举报\xaa\xb6\x18C\n" +
+	"\brestrict\x1a)ограничение обработки\"\f限制处理\xaa\xb6\x184\n" +
+	"\x06rights\x1a\x1cправа на данные\"\f数据权利\xaa\xb6\x18\"\n" +
+	"\bsanction\x1a\x0eсанкция\"\x06处罚\xaa\xb6\x18/\n" +
+	"\bscraping\x1a\x15сбор данных\"\f抓取数据\xaa\xb6\x18!\n" +
+	"\asubject\x1a\x0eпредмет\"\x06对象\xaa\xb6\x18%\n" +
+	"\asupport\x1a\x12поддержка\"\x06客服\xaa\xb6\x189\n" +
+	"\x06uphold\x1a\x1eоставлено в силе\"\x0f维持原决定\xaa\xb6\x18(\n" +
+	"\x04user\x1a\x18пользователь\"\x06用户\xaa\xb6\x18K\n" +
+	"\x0erestore access\x1a+восстановление доступа\"\f恢复访问\xaa\xb6\x18e\n" +
+	"\x0eerase underage\x1a<удаление аккаунта из-за возраста\"\x15因年龄不足注销Z\x0ekith/actors/pbb\x06proto3"
 
 var (
 	file_actors_trust_trust_proto_rawDescOnce sync.Once

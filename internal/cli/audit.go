@@ -54,6 +54,11 @@ type AuditListCmd struct {
 	Limit int    `default:"100" help:"Maximum number of entries."`
 }
 
+// Help returns the detailed help for `kith audit list`.
+func (AuditListCmd) Help() string {
+	return "Examples:\n\n  kith audit list --user ann\n  kith audit list --server"
+}
+
 // Run implements `kith audit list`.
 func (c *AuditListCmd) Run() error { return c.Execute(os.Stdout) }
 
@@ -93,6 +98,11 @@ func auditRow(e httpapi.AuditEntry) []string {
 // AuditCheckpointCmd prints the current checkpoint.
 type AuditCheckpointCmd struct{ AuditFlags }
 
+// Help returns the detailed help for `kith audit checkpoint`.
+func (AuditCheckpointCmd) Help() string {
+	return "Examples:\n\n  kith audit checkpoint > checkpoint.txt"
+}
+
 // Run implements `kith audit checkpoint`.
 func (c *AuditCheckpointCmd) Run() error { return c.Execute(os.Stdout) }
 
@@ -118,6 +128,11 @@ type AuditVerifyCmd struct {
 
 // maxCheckpointBytes limits the file that is read. A checkpoint has about 200 bytes.
 const maxCheckpointBytes = 1024
+
+// Help returns the detailed help for `kith audit verify`.
+func (AuditVerifyCmd) Help() string {
+	return "Examples:\n\n  kith audit verify checkpoint.txt\n\nThe command fails if an entry that the checkpoint covers was edited, deleted or lost in a restore."
+}
 
 // Run implements `kith audit verify`.
 func (c *AuditVerifyCmd) Run() error { return c.Execute(c.Checkpoint, os.Stdout) }

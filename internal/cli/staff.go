@@ -54,6 +54,11 @@ type StaffAddCmd struct {
 	Roles []string `arg:"" help:"Roles to add: support, moderator, privacy, auditor, admin."`
 }
 
+// Help returns the detailed help for `kith staff add`.
+func (StaffAddCmd) Help() string {
+	return "Examples:\n\n  kith staff add ann admin moderator\n\nThe user keeps their other roles."
+}
+
 // Run implements `kith staff add`.
 func (c *StaffAddCmd) Run() error { return c.Execute(os.Stdout) }
 
@@ -68,6 +73,11 @@ type StaffRemoveCmd struct {
 
 	User  string   `arg:"" help:"User ID."`
 	Roles []string `arg:"" optional:"" help:"Roles to remove. Default: all."`
+}
+
+// Help returns the detailed help for `kith staff remove`.
+func (StaffRemoveCmd) Help() string {
+	return "Examples:\n\n  kith staff remove ann moderator\n  kith staff remove ann"
 }
 
 // Run implements `kith staff remove`.
@@ -100,6 +110,11 @@ func (f *StaffFlags) change(out io.Writer, req httpapi.ChangeStaffRequest) error
 
 // StaffListCmd lists the staff.
 type StaffListCmd struct{ StaffFlags }
+
+// Help returns the detailed help for `kith staff list`.
+func (StaffListCmd) Help() string {
+	return "Examples:\n\n  kith staff list --tenant shop"
+}
 
 // Run implements `kith staff list`.
 func (c *StaffListCmd) Run() error { return c.Execute(os.Stdout) }

@@ -72,7 +72,9 @@ func TestAudit_VerifyDetectsTampering(t *testing.T) {
 		Index: 1, At: 1, ActorType: 1, Actor: 1, ActorName: "x", Role: 1, Action: "x", CaseId: 1, Subject: 1, Detail: "x", Confidential: true, SingleStaff: true, Salt: []byte("x"),
 	}).ProtoReflect()
 	for fields, i := other.Descriptor().Fields(), 0; i < fields.Len(); i++ { // The hash covers every field.
-		f.wantFailure("entry 3 was edited", signed, func(r *pb.ReadAuditResponse) { r.Records[3].Entry.ProtoReflect().Set(fields.Get(i), other.Get(fields.Get(i))) })
+		f.wantFailure("entry 3 was edited", signed, func(r *pb.ReadAuditResponse) {
+			r.Records[3].Entry.ProtoReflect().Set(fields.Get(i), other.Get(fields.Get(i)))
+		})
 	}
 }
 

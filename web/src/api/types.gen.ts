@@ -121,7 +121,7 @@ export interface Methods {
   /**
    * Declare sets the caller's age band from their birth date. If the caller is too young, the call
    * succeeds and returns `refused_until`. Once the band is set, a date in a different band fails with
-   * `birth_date_already_set`; only Correct or a token's `birthdate` claim can change it.
+   * `birth_date_already_set`; only staff, Correct or a token's `birthdate` claim can change it.
    */
   'Ages.Declare': [DeclareAgeRequest, DeclareAgeResponse];
   /**
@@ -130,31 +130,23 @@ export interface Methods {
    */
   'Ages.Get': [GetAgeRequest, GetAgeResponse];
   /**
-   * Report reports a user as too young for this server. The reported user never learns who reported them,
-   * and the caller is not told the outcome. Reporting the same user again replaces the earlier report.
-   * After 20 users within `age_report_ttl`, it fails with `too_many_age_reports`.
+   * Report reports a user's age as false, like Reports.Send with the reason FALSE_AGE. After 20 calls in a
+   * day, it fails with `too_many_age_reports`.
    */
   'Ages.Report': [ReportAgeRequest, ReportAgeResponse];
   /**
-   * ListReported returns a page of the users who were reported as underage and are awaiting review. It
-   * requires a server key.
+   * Review returns the age band of the user that an open case is about. The caller must be a moderator or
+   * privacy staff, and must have claimed the case.
    */
-  'Ages.ListReported': [ListAgeReportedRequest, ListAgeReportedResponse];
-  /** Reports returns a user's age band and the pending reports about their age. It requires a server key. */
-  'Ages.Reports': [AgeReportsRequest, AgeReportsResponse];
+  'Ages.Review': [ReviewAgeRequest, ReviewAgeResponse];
   /**
-   * Correct sets a user's age from a verified birth date and deletes the reports about them. It requires a
-   * server key. Afterward, the `birthdate` claim in the user's tokens is ignored.
+   * Correct sets a user's age from a verified birth date. It requires a server key. Afterward, the
+   * `birthdate` claim in the user's tokens is ignored.
    *
    * If the user is too young, the call fails with `underage_erase_required` unless `erase` is set. With
    * `erase`, the account is deleted immediately and permanently.
    */
   'Ages.Correct': [CorrectAgeRequest, CorrectAgeResponse];
-  /**
-   * Dismiss confirms a user's declared age, deletes the reports about it and unfreezes the account. Later
-   * reports cannot freeze the account. It requires a server key.
-   */
-  'Ages.Dismiss': [DismissAgeReportsRequest, DismissAgeReportsResponse];
   /** Create publishes an empty album. It requires the SEND and ADD_TO_ALBUMS rights. */
   'Albums.Create': [CreateAlbumRequest, CreateAlbumResponse];
   /**
@@ -633,7 +625,7 @@ export interface Methods {
    *
    * An RSVP is deleted if the user or the organizer blocks the other, or if the user loses access to the
    * post. A minor can attend a meetup that has an address only if the organizer is a moderator or someone
-   * they know, and has not posed as a minor to them.
+   * they know.
    */
   'Meetups.Answer': [AnswerMeetupRequest, AnswerMeetupResponse];
   /**
@@ -1955,8 +1947,7 @@ export type Query =
   | 'Accounts.DeletionPolicy'
   | 'Accounts.Get'
   | 'Ages.Get'
-  | 'Ages.ListReported'
-  | 'Ages.Reports'
+  | 'Ages.Review'
   | 'Albums.List'
   | 'Albums.Get'
   | 'Albums.Items'
@@ -2120,9 +2111,9 @@ export interface Events {
   StaffRolesChanged: StaffRolesChanged;
   StaffAlerted: StaffAlerted;
   AuditCheckpointSigned: AuditCheckpointSigned;
-  FavouritesChanged: FavouritesChanged;
   CaseQueued: CaseQueued;
   CaseDeadlineAlert: CaseDeadlineAlert;
+  FavouritesChanged: FavouritesChanged;
   CaseUpdated: CaseUpdated;
   ChannelCreated: ChannelCreated;
   SubscriberLeft: SubscriberLeft;
@@ -3404,11 +3395,6 @@ export interface GetAgeResponse {
   refused_until?: number;
   /** True if Declare requires a country. */
   country_asked?: boolean;
-  /**
-   * If the account is frozen pending an age review, the time at which it unfreezes automatically, in Unix
-   * milliseconds; otherwise zero.
-   */
-  frozen_until?: number;
   /** True if the tenant requires guardians for users below a certain age. */
   guardians?: boolean;
 }
@@ -3416,49 +3402,21 @@ export interface GetAgeResponse {
 export interface ReportAgeRequest {
   request_id?: string;
   user_id?: string;
-  /** Why the caller believes the user is underage. Visible only to the operator. */
+  /** Why the caller believes the age is false. Visible only to staff. */
   reason?: string;
 }
 
 export type ReportAgeResponse = Record<string, never>;
 
-export interface ListAgeReportedRequest {
-  /** The cursor from the previous page. Empty for the first page. */
-  cursor?: string;
-  /** The page size. Defaults to the policy's maximum. */
-  limit?: number;
+export interface ReviewAgeRequest {
+  case_id: number;
 }
 
-export interface ListAgeReportedResponse {
-  /** Sorted by user number. */
-  people?: AgeCaseItem[];
-  /** The cursor for the next page. Empty on the last page. */
-  cursor?: string;
-}
-
-export interface AgeReportsRequest {
-  user_id: string;
-}
-
-export interface AgeReportsResponseReport {
-  /** The reporter. */
-  user_id?: string;
-  /** Unix milliseconds. */
-  at?: number;
-  reason?: string;
-  /** True if the reporter is the user's friend, contact or guardian. */
-  close?: boolean;
-}
-
-export interface AgeReportsResponse {
+export interface ReviewAgeResponse {
+  /** AGE_UNKNOWN if the user has entered no date, or was rejected as too young. */
   band?: AgeBand;
-  /** True if the user's age was already reviewed with Correct or Dismiss. */
-  checked?: boolean;
-  /** As in GetAgeResponse. */
-  frozen_until?: number;
-  reports?: AgeReportsResponseReport[];
-  /** True if a review is pending, even if all reporters have since been erased. */
-  pending?: boolean;
+  /** The tenant's `min_age`, in years. */
+  min_age?: number;
 }
 
 export interface CorrectAgeRequest {
@@ -3480,30 +3438,14 @@ export interface CorrectAgeResponse {
   band?: AgeBand;
 }
 
-export interface DismissAgeReportsRequest {
-  request_id?: string;
-  user_id: string;
-}
-
-export type DismissAgeReportsResponse = Record<string, never>;
-
 /**
  * AgeChanged is sent to a user's devices when their age band is declared, is corrected, or changes as they
- * get older. It is also sent when an adult is found to have posed as a minor.
+ * get older.
  */
 export interface AgeChanged {
   band?: AgeBand;
   /** True if stricter rules now apply, so relationships that violate them are ended. */
   rechecked?: boolean;
-}
-
-/** An AgeCaseItem is an entry in the tenant's queue of users who were reported as underage. */
-export interface AgeCaseItem {
-  user_id?: string;
-  /** The time of the first report, in Unix milliseconds. */
-  since?: number;
-  reports?: number;
-  frozen?: boolean;
 }
 
 /** An AlbumView is an album as the caller sees it. */
@@ -4178,126 +4120,6 @@ export interface AuditEntry {
   salt?: string;
 }
 
-export interface CreateUserRequest {
-  user_id: string;
-}
-
-export interface CreateUserResponse {
-  created?: boolean;
-}
-
-export interface GetUserRequest {
-  user_id: string;
-}
-
-export interface GetUserResponse {
-  /** Unix milliseconds. */
-  created_at?: number;
-  online?: boolean;
-  /** The reason for the suspension. Empty if the user is not suspended. */
-  suspended_for?: string;
-}
-
-export interface SuspendUserRequest {
-  request_id?: string;
-  user_id: string;
-  /** Shown to the suspended user. */
-  reason?: string;
-}
-
-export type SuspendUserResponse = Record<string, never>;
-
-export interface ReinstateUserRequest {
-  request_id?: string;
-  user_id: string;
-}
-
-export type ReinstateUserResponse = Record<string, never>;
-
-export interface UserTokenRequest {
-  user_id?: string;
-  device_id?: string;
-  /** The token's lifetime in seconds, up to one day. Defaults to `access_token_ttl`. */
-  expires_in?: number;
-}
-
-export interface UserTokenResponse {
-  access_token?: string;
-}
-
-export interface SetFavouriteRequest {
-  request_id?: string;
-  conversation_id?: number;
-  seq?: number;
-  /** True adds or moves the favorite, and false removes it. */
-  on?: boolean;
-  /** An optional folder name of up to 32 characters. */
-  folder?: string;
-}
-
-export type SetFavouriteResponse = Record<string, never>;
-
-export type ListFavouritesRequest = Record<string, never>;
-
-export interface ListFavouritesResponse {
-  favourites?: Favourite[];
-}
-
-export interface RecordBrowsingRequest {
-  conversation_id?: number;
-  /** The seq of the post, or zero for the tribe or page itself. */
-  seq?: number;
-}
-
-export type RecordBrowsingResponse = Record<string, never>;
-
-export type ListBrowsedRequest = Record<string, never>;
-
-export interface ListBrowsedResponse {
-  records?: BrowsingRecord[];
-  paused?: boolean;
-}
-
-export interface PauseBrowsingRequest {
-  request_id?: string;
-  paused?: boolean;
-}
-
-export type PauseBrowsingResponse = Record<string, never>;
-
-export interface DeleteBrowsedRequest {
-  conversation_id?: number;
-  seq?: number;
-  /** Delete all records; the other fields are ignored. */
-  all?: boolean;
-}
-
-export type DeleteBrowsedResponse = Record<string, never>;
-
-/**
- * FavouritesChanged is sent to the user's devices when a favorite is added, moved or removed. Call
- * Favourites.List to get the new state.
- */
-export type FavouritesChanged = Record<string, never>;
-
-/** A Favourite is a reference to a post that the user has saved. */
-export interface Favourite {
-  conversation_id?: number;
-  seq?: number;
-  /** Unix milliseconds. */
-  at?: number;
-  folder?: string;
-}
-
-/** A BrowsingRecord is a reference to a post or tribe that the user has viewed. */
-export interface BrowsingRecord {
-  conversation_id?: number;
-  /** The seq of the post, or zero for the tribe or page itself. */
-  seq?: number;
-  /** The time of the most recent view, in Unix milliseconds. */
-  at?: number;
-}
-
 export type SanctionKind =
   | 'KIND_UNSPECIFIED'
   /** The user cannot contact strangers or write in public places. */
@@ -4474,7 +4296,7 @@ export type CaseDecisionOutcome =
   | 'REMOVE'
   /** Report: limit or suspend the user, or delist the conversation. */
   | 'SANCTION'
-  /** Report or support: set the user's date of birth. */
+  /** Report, support or rights: set the user's date of birth. */
   | 'CORRECT_AGE'
   /** Appeal: keep the sanction. */
   | 'UPHOLD'
@@ -4497,7 +4319,11 @@ export type CaseDecisionOutcome =
   /** Legal: allow the download of that copy. */
   | 'DISCLOSE'
   /** Incident: notify users. */
-  | 'NOTIFY';
+  | 'NOTIFY'
+  /** Rights: move the requester's sign-in method to the account that they lost. */
+  | 'RESTORE_ACCESS'
+  /** Report, support or rights: erase the account of a user who is too young. */
+  | 'ERASE_UNDERAGE';
 
 /** A CaseDecision resolves a case. The fields after `statement` apply only to some outcomes. */
 export interface CaseDecision {
@@ -4507,6 +4333,10 @@ export interface CaseDecision {
    * receive it. Required except with DISMISS.
    */
   statement?: string;
+  /** With CORRECT_AGE, in the form YYYY-MM-DD. It is not stored. */
+  birth_date?: string;
+  /** With RESTORE_ACCESS. Only the pending proposal stores it. */
+  lost_user_id?: string;
   /** With SANCTION. */
   sanction?: SanctionKind;
   /** With SANCTION. Zero means until it is lifted. */
@@ -4541,6 +4371,126 @@ export interface CaseDeadlineAlert {
   level?: CaseDeadlineAlertLevel;
   /** Unix milliseconds. */
   due_at?: number;
+}
+
+export interface CreateUserRequest {
+  user_id: string;
+}
+
+export interface CreateUserResponse {
+  created?: boolean;
+}
+
+export interface GetUserRequest {
+  user_id: string;
+}
+
+export interface GetUserResponse {
+  /** Unix milliseconds. */
+  created_at?: number;
+  online?: boolean;
+  /** The reason for the suspension. Empty if the user is not suspended. */
+  suspended_for?: string;
+}
+
+export interface SuspendUserRequest {
+  request_id?: string;
+  user_id: string;
+  /** Shown to the suspended user. */
+  reason?: string;
+}
+
+export type SuspendUserResponse = Record<string, never>;
+
+export interface ReinstateUserRequest {
+  request_id?: string;
+  user_id: string;
+}
+
+export type ReinstateUserResponse = Record<string, never>;
+
+export interface UserTokenRequest {
+  user_id?: string;
+  device_id?: string;
+  /** The token's lifetime in seconds, up to one day. Defaults to `access_token_ttl`. */
+  expires_in?: number;
+}
+
+export interface UserTokenResponse {
+  access_token?: string;
+}
+
+export interface SetFavouriteRequest {
+  request_id?: string;
+  conversation_id?: number;
+  seq?: number;
+  /** True adds or moves the favorite, and false removes it. */
+  on?: boolean;
+  /** An optional folder name of up to 32 characters. */
+  folder?: string;
+}
+
+export type SetFavouriteResponse = Record<string, never>;
+
+export type ListFavouritesRequest = Record<string, never>;
+
+export interface ListFavouritesResponse {
+  favourites?: Favourite[];
+}
+
+export interface RecordBrowsingRequest {
+  conversation_id?: number;
+  /** The seq of the post, or zero for the tribe or page itself. */
+  seq?: number;
+}
+
+export type RecordBrowsingResponse = Record<string, never>;
+
+export type ListBrowsedRequest = Record<string, never>;
+
+export interface ListBrowsedResponse {
+  records?: BrowsingRecord[];
+  paused?: boolean;
+}
+
+export interface PauseBrowsingRequest {
+  request_id?: string;
+  paused?: boolean;
+}
+
+export type PauseBrowsingResponse = Record<string, never>;
+
+export interface DeleteBrowsedRequest {
+  conversation_id?: number;
+  seq?: number;
+  /** Delete all records; the other fields are ignored. */
+  all?: boolean;
+}
+
+export type DeleteBrowsedResponse = Record<string, never>;
+
+/**
+ * FavouritesChanged is sent to the user's devices when a favorite is added, moved or removed. Call
+ * Favourites.List to get the new state.
+ */
+export type FavouritesChanged = Record<string, never>;
+
+/** A Favourite is a reference to a post that the user has saved. */
+export interface Favourite {
+  conversation_id?: number;
+  seq?: number;
+  /** Unix milliseconds. */
+  at?: number;
+  folder?: string;
+}
+
+/** A BrowsingRecord is a reference to a post or tribe that the user has viewed. */
+export interface BrowsingRecord {
+  conversation_id?: number;
+  /** The seq of the post, or zero for the tribe or page itself. */
+  seq?: number;
+  /** The time of the most recent view, in Unix milliseconds. */
+  at?: number;
 }
 
 export interface OpenCaseRequest {
@@ -5185,7 +5135,7 @@ export type Reason =
   | 'EXCEPTION'
   /** The user's chosen audience, or the default, applies. */
   | 'RULE'
-  /** The user is a minor, and either the audience is limited by age or the requester posed as a minor. */
+  /** The user is a minor, and the audience is limited by age. */
   | 'MINOR'
   /** The two users crossed paths and waved at each other. */
   | 'WAVED';
@@ -5337,12 +5287,7 @@ export type Requirement =
   /** The account is scheduled for deletion. Accounts.CancelDelete restores it. */
   | 'KEEP_ACCOUNT'
   /** The user is suspended. Only the operator or the app's backend can lift the suspension. */
-  | 'BE_REINSTATED'
-  /**
-   * The user was reported as underage, and the account is frozen pending review. Ages.Get returns when the
-   * freeze expires.
-   */
-  | 'HAVE_AGE_CHECKED';
+  | 'BE_REINSTATED';
 
 export type RequirementsRequest = Record<string, never>;
 
