@@ -287,6 +287,113 @@ func (CaseSubject_Type) EnumDescriptor() ([]byte, []int) {
 	return file_actors_trust_trust_proto_rawDescGZIP(), []int{1, 0}
 }
 
+type Sanction_Kind int32
+
+const (
+	Sanction_KIND_UNSPECIFIED Sanction_Kind = 0
+	Sanction_LIMITED          Sanction_Kind = 1 // The user cannot contact strangers or write in public places.
+	Sanction_SUSPENDED        Sanction_Kind = 2 // The user can only use cases, export their data and delete their account.
+	Sanction_REMOVED          Sanction_Kind = 3 // The user's content was deleted.
+	Sanction_DELISTED         Sanction_Kind = 4 // Non-members can no longer find or read the user's tribe, channel, group or page.
+)
+
+// Enum value maps for Sanction_Kind.
+var (
+	Sanction_Kind_name = map[int32]string{
+		0: "KIND_UNSPECIFIED",
+		1: "LIMITED",
+		2: "SUSPENDED",
+		3: "REMOVED",
+		4: "DELISTED",
+	}
+	Sanction_Kind_value = map[string]int32{
+		"KIND_UNSPECIFIED": 0,
+		"LIMITED":          1,
+		"SUSPENDED":        2,
+		"REMOVED":          3,
+		"DELISTED":         4,
+	}
+)
+
+func (x Sanction_Kind) Enum() *Sanction_Kind {
+	p := new(Sanction_Kind)
+	*p = x
+	return p
+}
+
+func (x Sanction_Kind) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (Sanction_Kind) Descriptor() protoreflect.EnumDescriptor {
+	return file_actors_trust_trust_proto_enumTypes[4].Descriptor()
+}
+
+func (Sanction_Kind) Type() protoreflect.EnumType {
+	return &file_actors_trust_trust_proto_enumTypes[4]
+}
+
+func (x Sanction_Kind) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use Sanction_Kind.Descriptor instead.
+func (Sanction_Kind) EnumDescriptor() ([]byte, []int) {
+	return file_actors_trust_trust_proto_rawDescGZIP(), []int{2, 0}
+}
+
+type Sanction_State int32
+
+const (
+	Sanction_STATE_UNSPECIFIED Sanction_State = 0
+	Sanction_ACTIVE            Sanction_State = 1
+	Sanction_ENDED             Sanction_State = 2 // It has expired. A removal has this state from the start.
+	Sanction_LIFTED            Sanction_State = 3
+)
+
+// Enum value maps for Sanction_State.
+var (
+	Sanction_State_name = map[int32]string{
+		0: "STATE_UNSPECIFIED",
+		1: "ACTIVE",
+		2: "ENDED",
+		3: "LIFTED",
+	}
+	Sanction_State_value = map[string]int32{
+		"STATE_UNSPECIFIED": 0,
+		"ACTIVE":            1,
+		"ENDED":             2,
+		"LIFTED":            3,
+	}
+)
+
+func (x Sanction_State) Enum() *Sanction_State {
+	p := new(Sanction_State)
+	*p = x
+	return p
+}
+
+func (x Sanction_State) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (Sanction_State) Descriptor() protoreflect.EnumDescriptor {
+	return file_actors_trust_trust_proto_enumTypes[5].Descriptor()
+}
+
+func (Sanction_State) Type() protoreflect.EnumType {
+	return &file_actors_trust_trust_proto_enumTypes[5]
+}
+
+func (x Sanction_State) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use Sanction_State.Descriptor instead.
+func (Sanction_State) EnumDescriptor() ([]byte, []int) {
+	return file_actors_trust_trust_proto_rawDescGZIP(), []int{2, 1}
+}
+
 type CaseEntry_Type int32
 
 const (
@@ -344,11 +451,11 @@ func (x CaseEntry_Type) String() string {
 }
 
 func (CaseEntry_Type) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_trust_trust_proto_enumTypes[4].Descriptor()
+	return file_actors_trust_trust_proto_enumTypes[6].Descriptor()
 }
 
 func (CaseEntry_Type) Type() protoreflect.EnumType {
-	return &file_actors_trust_trust_proto_enumTypes[4]
+	return &file_actors_trust_trust_proto_enumTypes[6]
 }
 
 func (x CaseEntry_Type) Number() protoreflect.EnumNumber {
@@ -357,7 +464,7 @@ func (x CaseEntry_Type) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use CaseEntry_Type.Descriptor instead.
 func (CaseEntry_Type) EnumDescriptor() ([]byte, []int) {
-	return file_actors_trust_trust_proto_rawDescGZIP(), []int{2, 0}
+	return file_actors_trust_trust_proto_rawDescGZIP(), []int{3, 0}
 }
 
 type CaseDecision_Outcome int32
@@ -438,11 +545,11 @@ func (x CaseDecision_Outcome) String() string {
 }
 
 func (CaseDecision_Outcome) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_trust_trust_proto_enumTypes[5].Descriptor()
+	return file_actors_trust_trust_proto_enumTypes[7].Descriptor()
 }
 
 func (CaseDecision_Outcome) Type() protoreflect.EnumType {
-	return &file_actors_trust_trust_proto_enumTypes[5]
+	return &file_actors_trust_trust_proto_enumTypes[7]
 }
 
 func (x CaseDecision_Outcome) Number() protoreflect.EnumNumber {
@@ -451,7 +558,7 @@ func (x CaseDecision_Outcome) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use CaseDecision_Outcome.Descriptor instead.
 func (CaseDecision_Outcome) EnumDescriptor() ([]byte, []int) {
-	return file_actors_trust_trust_proto_rawDescGZIP(), []int{4, 0}
+	return file_actors_trust_trust_proto_rawDescGZIP(), []int{5, 0}
 }
 
 type CaseDeadlineAlert_Level int32
@@ -487,11 +594,11 @@ func (x CaseDeadlineAlert_Level) String() string {
 }
 
 func (CaseDeadlineAlert_Level) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_trust_trust_proto_enumTypes[6].Descriptor()
+	return file_actors_trust_trust_proto_enumTypes[8].Descriptor()
 }
 
 func (CaseDeadlineAlert_Level) Type() protoreflect.EnumType {
-	return &file_actors_trust_trust_proto_enumTypes[6]
+	return &file_actors_trust_trust_proto_enumTypes[8]
 }
 
 func (x CaseDeadlineAlert_Level) Number() protoreflect.EnumNumber {
@@ -500,7 +607,7 @@ func (x CaseDeadlineAlert_Level) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use CaseDeadlineAlert_Level.Descriptor instead.
 func (CaseDeadlineAlert_Level) EnumDescriptor() ([]byte, []int) {
-	return file_actors_trust_trust_proto_rawDescGZIP(), []int{7, 0}
+	return file_actors_trust_trust_proto_rawDescGZIP(), []int{8, 0}
 }
 
 // A Case is a report, appeal or request that a person must decide. All times are Unix milliseconds.
@@ -756,7 +863,7 @@ type CaseSubject struct {
 	Type           CaseSubject_Type       `protobuf:"varint,1,opt,name=type,proto3,enum=kith.v1.CaseSubject_Type" json:"type,omitempty"`
 	ConversationId uint64                 `protobuf:"varint,2,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // The reported conversation, or the one that contains the item.
 	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
-	ItemId         uint64                 `protobuf:"varint,4,opt,name=item_id,json=itemId,proto3" json:"item_id,omitempty"`       // For an album item, its ID.
+	ItemId         uint64                 `protobuf:"varint,4,opt,name=item_id,json=itemId,proto3" json:"item_id,omitempty"`       // For an album item, its ID. For a message that the server does not store, a hash.
 	EditedAt       int64                  `protobuf:"varint,5,opt,name=edited_at,json=editedAt,proto3" json:"edited_at,omitempty"` // When the item was last edited, in Unix milliseconds. Each version has its own case.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -827,6 +934,180 @@ func (x *CaseSubject) GetEditedAt() int64 {
 	return 0
 }
 
+// A Sanction is a measure against a user or their content. All times are Unix milliseconds.
+type Sanction struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Id     uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"` // Also the ID of its appeal's case.
+	Kind   Sanction_Kind          `protobuf:"varint,2,opt,name=kind,proto3,enum=kith.v1.Sanction_Kind" json:"kind,omitempty"`
+	CaseId uint64                 `protobuf:"varint,3,opt,name=case_id,json=caseId,proto3" json:"case_id,omitempty"` // The case that led to it, or 0. The user cannot read that case.
+	// The reviewer's explanation. It can be empty for a removal in a tribe, or for an automated sanction.
+	Statement      string           `protobuf:"bytes,4,opt,name=statement,proto3" json:"statement,omitempty"`
+	At             int64            `protobuf:"varint,5,opt,name=at,proto3" json:"at,omitempty"`
+	Until          int64            `protobuf:"varint,6,opt,name=until,proto3" json:"until,omitempty"`         // Zero if it does not expire.
+	Automated      bool             `protobuf:"varint,7,opt,name=automated,proto3" json:"automated,omitempty"` // Whether it was imposed without review by a person.
+	State          Sanction_State   `protobuf:"varint,8,opt,name=state,proto3,enum=kith.v1.Sanction_State" json:"state,omitempty"`
+	EndedAt        int64            `protobuf:"varint,9,opt,name=ended_at,json=endedAt,proto3" json:"ended_at,omitempty"`
+	Rule           Case_Reason      `protobuf:"varint,10,opt,name=rule,proto3,enum=kith.v1.Case_Reason" json:"rule,omitempty"`                                 // The rule that was broken, if known.
+	Subject        CaseSubject_Type `protobuf:"varint,11,opt,name=subject,proto3,enum=kith.v1.CaseSubject_Type" json:"subject,omitempty"`                      // The type of the item that broke it.
+	ContentRemoved bool             `protobuf:"varint,12,opt,name=content_removed,json=contentRemoved,proto3" json:"content_removed,omitempty"`                // Whether that item was deleted.
+	ConversationId uint64           `protobuf:"varint,13,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`                // With DELISTED, the conversation.
+	TribeId        uint64           `protobuf:"varint,14,opt,name=tribe_id,json=tribeId,proto3" json:"tribe_id,omitempty"`                                     // The tribe whose moderator decided, or 0 for staff.
+	Reviewer       uint64           `protobuf:"fixed64,15,opt,name=reviewer,proto3" json:"reviewer,omitempty"`                                                 // A keyed hash of the reviewer's ID. Clients do not receive it.
+	AppealState    Case_State       `protobuf:"varint,16,opt,name=appeal_state,json=appealState,proto3,enum=kith.v1.Case_State" json:"appeal_state,omitempty"` // Unspecified if the user has not appealed.
+	Appealable     bool             `protobuf:"varint,17,opt,name=appealable,proto3" json:"appealable,omitempty"`                                              // Whether the user can appeal now. Set only in lists.
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *Sanction) Reset() {
+	*x = Sanction{}
+	mi := &file_actors_trust_trust_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Sanction) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Sanction) ProtoMessage() {}
+
+func (x *Sanction) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_trust_trust_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Sanction.ProtoReflect.Descriptor instead.
+func (*Sanction) Descriptor() ([]byte, []int) {
+	return file_actors_trust_trust_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *Sanction) GetId() uint64 {
+	if x != nil {
+		return x.Id
+	}
+	return 0
+}
+
+func (x *Sanction) GetKind() Sanction_Kind {
+	if x != nil {
+		return x.Kind
+	}
+	return Sanction_KIND_UNSPECIFIED
+}
+
+func (x *Sanction) GetCaseId() uint64 {
+	if x != nil {
+		return x.CaseId
+	}
+	return 0
+}
+
+func (x *Sanction) GetStatement() string {
+	if x != nil {
+		return x.Statement
+	}
+	return ""
+}
+
+func (x *Sanction) GetAt() int64 {
+	if x != nil {
+		return x.At
+	}
+	return 0
+}
+
+func (x *Sanction) GetUntil() int64 {
+	if x != nil {
+		return x.Until
+	}
+	return 0
+}
+
+func (x *Sanction) GetAutomated() bool {
+	if x != nil {
+		return x.Automated
+	}
+	return false
+}
+
+func (x *Sanction) GetState() Sanction_State {
+	if x != nil {
+		return x.State
+	}
+	return Sanction_STATE_UNSPECIFIED
+}
+
+func (x *Sanction) GetEndedAt() int64 {
+	if x != nil {
+		return x.EndedAt
+	}
+	return 0
+}
+
+func (x *Sanction) GetRule() Case_Reason {
+	if x != nil {
+		return x.Rule
+	}
+	return Case_REASON_UNSPECIFIED
+}
+
+func (x *Sanction) GetSubject() CaseSubject_Type {
+	if x != nil {
+		return x.Subject
+	}
+	return CaseSubject_TYPE_UNSPECIFIED
+}
+
+func (x *Sanction) GetContentRemoved() bool {
+	if x != nil {
+		return x.ContentRemoved
+	}
+	return false
+}
+
+func (x *Sanction) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+func (x *Sanction) GetTribeId() uint64 {
+	if x != nil {
+		return x.TribeId
+	}
+	return 0
+}
+
+func (x *Sanction) GetReviewer() uint64 {
+	if x != nil {
+		return x.Reviewer
+	}
+	return 0
+}
+
+func (x *Sanction) GetAppealState() Case_State {
+	if x != nil {
+		return x.AppealState
+	}
+	return Case_STATE_UNSPECIFIED
+}
+
+func (x *Sanction) GetAppealable() bool {
+	if x != nil {
+		return x.Appealable
+	}
+	return false
+}
+
 // A CaseEntry is one item in the history of a case.
 type CaseEntry struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -839,6 +1120,7 @@ type CaseEntry struct {
 	StaffOnly     bool          `protobuf:"varint,6,opt,name=staff_only,json=staffOnly,proto3" json:"staff_only,omitempty"` // Whether the entry's text is hidden from a tribe's moderators.
 	Text          string        `protobuf:"bytes,7,opt,name=text,proto3" json:"text,omitempty"`
 	Reason        Case_Reason   `protobuf:"varint,8,opt,name=reason,proto3,enum=kith.v1.Case_Reason" json:"reason,omitempty"`
+	Sanction      *Sanction     `protobuf:"bytes,35,opt,name=sanction,proto3" json:"sanction,omitempty"` // In the first entry of an appeal, the appealed sanction.
 	Evidence      *Evidence     `protobuf:"bytes,9,opt,name=evidence,proto3" json:"evidence,omitempty"`
 	Decision      *CaseDecision `protobuf:"bytes,10,opt,name=decision,proto3" json:"decision,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -847,7 +1129,7 @@ type CaseEntry struct {
 
 func (x *CaseEntry) Reset() {
 	*x = CaseEntry{}
-	mi := &file_actors_trust_trust_proto_msgTypes[2]
+	mi := &file_actors_trust_trust_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -859,7 +1141,7 @@ func (x *CaseEntry) String() string {
 func (*CaseEntry) ProtoMessage() {}
 
 func (x *CaseEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_trust_trust_proto_msgTypes[2]
+	mi := &file_actors_trust_trust_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -872,7 +1154,7 @@ func (x *CaseEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CaseEntry.ProtoReflect.Descriptor instead.
 func (*CaseEntry) Descriptor() ([]byte, []int) {
-	return file_actors_trust_trust_proto_rawDescGZIP(), []int{2}
+	return file_actors_trust_trust_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *CaseEntry) GetSeq() uint64 {
@@ -931,6 +1213,13 @@ func (x *CaseEntry) GetReason() Case_Reason {
 	return Case_REASON_UNSPECIFIED
 }
 
+func (x *CaseEntry) GetSanction() *Sanction {
+	if x != nil {
+		return x.Sanction
+	}
+	return nil
+}
+
 func (x *CaseEntry) GetEvidence() *Evidence {
 	if x != nil {
 		return x.Evidence
@@ -945,20 +1234,22 @@ func (x *CaseEntry) GetDecision() *CaseDecision {
 	return nil
 }
 
-// Evidence is a copy of reported content. It remains when the original is edited or deleted.
+// Evidence is a copy of reported content. It remains when the original is edited or deleted. To download
+// its files, pass `case_id`.
 type Evidence struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Content       *Content               `protobuf:"bytes,1,opt,name=content,proto3" json:"content,omitempty"`              // A profile or a conversation's description is represented as a post.
 	SentAt        int64                  `protobuf:"varint,2,opt,name=sent_at,json=sentAt,proto3" json:"sent_at,omitempty"` // Unix milliseconds.
 	Context       bool                   `protobuf:"varint,3,opt,name=context,proto3" json:"context,omitempty"`             // Whether it is an earlier message, not the reported one.
 	Unverified    bool                   `protobuf:"varint,4,opt,name=unverified,proto3" json:"unverified,omitempty"`       // Whether the reporter supplied the content, and the server could not verify it.
+	Forwarded     bool                   `protobuf:"varint,40,opt,name=forwarded,proto3" json:"forwarded,omitempty"`        // Whether the entry's author forwarded the content from another message.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Evidence) Reset() {
 	*x = Evidence{}
-	mi := &file_actors_trust_trust_proto_msgTypes[3]
+	mi := &file_actors_trust_trust_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -970,7 +1261,7 @@ func (x *Evidence) String() string {
 func (*Evidence) ProtoMessage() {}
 
 func (x *Evidence) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_trust_trust_proto_msgTypes[3]
+	mi := &file_actors_trust_trust_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -983,7 +1274,7 @@ func (x *Evidence) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Evidence.ProtoReflect.Descriptor instead.
 func (*Evidence) Descriptor() ([]byte, []int) {
-	return file_actors_trust_trust_proto_rawDescGZIP(), []int{3}
+	return file_actors_trust_trust_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *Evidence) GetContent() *Content {
@@ -1014,6 +1305,13 @@ func (x *Evidence) GetUnverified() bool {
 	return false
 }
 
+func (x *Evidence) GetForwarded() bool {
+	if x != nil {
+		return x.Forwarded
+	}
+	return false
+}
+
 // A CaseDecision resolves a case. The fields after `statement` apply only to some outcomes.
 type CaseDecision struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
@@ -1024,6 +1322,7 @@ type CaseDecision struct {
 	BirthDate     string        `protobuf:"bytes,65,opt,name=birth_date,json=birthDate,proto3" json:"birth_date,omitempty"`             // With CORRECT_AGE, in the form YYYY-MM-DD. It is not stored.
 	LostUserId    string        `protobuf:"bytes,66,opt,name=lost_user_id,json=lostUserId,proto3" json:"lost_user_id,omitempty"`        // With RESTORE_ACCESS. Only the pending proposal stores it.
 	Sanction      Sanction_Kind `protobuf:"varint,3,opt,name=sanction,proto3,enum=kith.v1.Sanction_Kind" json:"sanction,omitempty"`     // With SANCTION.
+	Rule          Case_Reason   `protobuf:"varint,35,opt,name=rule,proto3,enum=kith.v1.Case_Reason" json:"rule,omitempty"`              // With SANCTION: the rule that was broken. Defaults to the case's reason.
 	DurationHours uint32        `protobuf:"varint,4,opt,name=duration_hours,json=durationHours,proto3" json:"duration_hours,omitempty"` // With SANCTION. Zero means until it is lifted.
 	RemoveContent bool          `protobuf:"varint,5,opt,name=remove_content,json=removeContent,proto3" json:"remove_content,omitempty"` // With SANCTION: also deletes the reported content.
 	unknownFields protoimpl.UnknownFields
@@ -1032,7 +1331,7 @@ type CaseDecision struct {
 
 func (x *CaseDecision) Reset() {
 	*x = CaseDecision{}
-	mi := &file_actors_trust_trust_proto_msgTypes[4]
+	mi := &file_actors_trust_trust_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1044,7 +1343,7 @@ func (x *CaseDecision) String() string {
 func (*CaseDecision) ProtoMessage() {}
 
 func (x *CaseDecision) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_trust_trust_proto_msgTypes[4]
+	mi := &file_actors_trust_trust_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1057,7 +1356,7 @@ func (x *CaseDecision) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CaseDecision.ProtoReflect.Descriptor instead.
 func (*CaseDecision) Descriptor() ([]byte, []int) {
-	return file_actors_trust_trust_proto_rawDescGZIP(), []int{4}
+	return file_actors_trust_trust_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *CaseDecision) GetOutcome() CaseDecision_Outcome {
@@ -1095,6 +1394,13 @@ func (x *CaseDecision) GetSanction() Sanction_Kind {
 	return Sanction_KIND_UNSPECIFIED
 }
 
+func (x *CaseDecision) GetRule() Case_Reason {
+	if x != nil {
+		return x.Rule
+	}
+	return Case_REASON_UNSPECIFIED
+}
+
 func (x *CaseDecision) GetDurationHours() uint32 {
 	if x != nil {
 		return x.DurationHours
@@ -1121,7 +1427,7 @@ type CaseUser struct {
 
 func (x *CaseUser) Reset() {
 	*x = CaseUser{}
-	mi := &file_actors_trust_trust_proto_msgTypes[5]
+	mi := &file_actors_trust_trust_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1133,7 +1439,7 @@ func (x *CaseUser) String() string {
 func (*CaseUser) ProtoMessage() {}
 
 func (x *CaseUser) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_trust_trust_proto_msgTypes[5]
+	mi := &file_actors_trust_trust_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1146,7 +1452,7 @@ func (x *CaseUser) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CaseUser.ProtoReflect.Descriptor instead.
 func (*CaseUser) Descriptor() ([]byte, []int) {
-	return file_actors_trust_trust_proto_rawDescGZIP(), []int{5}
+	return file_actors_trust_trust_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *CaseUser) GetParty() bool {
@@ -1184,7 +1490,7 @@ type CaseQueued struct {
 
 func (x *CaseQueued) Reset() {
 	*x = CaseQueued{}
-	mi := &file_actors_trust_trust_proto_msgTypes[6]
+	mi := &file_actors_trust_trust_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1196,7 +1502,7 @@ func (x *CaseQueued) String() string {
 func (*CaseQueued) ProtoMessage() {}
 
 func (x *CaseQueued) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_trust_trust_proto_msgTypes[6]
+	mi := &file_actors_trust_trust_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1209,7 +1515,7 @@ func (x *CaseQueued) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CaseQueued.ProtoReflect.Descriptor instead.
 func (*CaseQueued) Descriptor() ([]byte, []int) {
-	return file_actors_trust_trust_proto_rawDescGZIP(), []int{6}
+	return file_actors_trust_trust_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *CaseQueued) GetCaseId() uint64 {
@@ -1261,7 +1567,7 @@ type CaseDeadlineAlert struct {
 
 func (x *CaseDeadlineAlert) Reset() {
 	*x = CaseDeadlineAlert{}
-	mi := &file_actors_trust_trust_proto_msgTypes[7]
+	mi := &file_actors_trust_trust_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1273,7 +1579,7 @@ func (x *CaseDeadlineAlert) String() string {
 func (*CaseDeadlineAlert) ProtoMessage() {}
 
 func (x *CaseDeadlineAlert) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_trust_trust_proto_msgTypes[7]
+	mi := &file_actors_trust_trust_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1286,7 +1592,7 @@ func (x *CaseDeadlineAlert) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CaseDeadlineAlert.ProtoReflect.Descriptor instead.
 func (*CaseDeadlineAlert) Descriptor() ([]byte, []int) {
-	return file_actors_trust_trust_proto_rawDescGZIP(), []int{7}
+	return file_actors_trust_trust_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *CaseDeadlineAlert) GetCaseId() uint64 {
@@ -1321,7 +1627,7 @@ var File_actors_trust_trust_proto protoreflect.FileDescriptor
 
 const file_actors_trust_trust_proto_rawDesc = "" +
 	"\n" +
-	"\x18actors/trust/trust.proto\x12\akith.v1\x1a&actors/feature/messages/messages.proto\x1a(actors/feature/sanctions/sanctions.proto\x1a actors/feature/staff/staff.proto\x1a\x17actors/pb/options.proto\"\xf5\n" +
+	"\x18actors/trust/trust.proto\x12\akith.v1\x1a&actors/feature/messages/messages.proto\x1a actors/feature/staff/staff.proto\x1a\x17actors/pb/options.proto\"\xf5\n" +
 	"\n" +
 	"\x04Case\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12&\n" +
@@ -1404,7 +1710,41 @@ const file_actors_trust_trust_proto_rawDesc = "" +
 	"\x05TRIBE\x10\b\x12\b\n" +
 	"\x04PAGE\x10\t\x12\b\n" +
 	"\x04ROOM\x10\n" +
-	"\"\x98\x05\n" +
+	"\"\xe7\x06\n" +
+	"\bSanction\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\x04R\x02id\x12*\n" +
+	"\x04kind\x18\x02 \x01(\x0e2\x16.kith.v1.Sanction.KindR\x04kind\x12\x1d\n" +
+	"\acase_id\x18\x03 \x01(\x04B\x04\xb0\xb5\x18\x01R\x06caseId\x12\x1c\n" +
+	"\tstatement\x18\x04 \x01(\tR\tstatement\x12\x0e\n" +
+	"\x02at\x18\x05 \x01(\x03R\x02at\x12\x14\n" +
+	"\x05until\x18\x06 \x01(\x03R\x05until\x12\x1c\n" +
+	"\tautomated\x18\a \x01(\bR\tautomated\x12-\n" +
+	"\x05state\x18\b \x01(\x0e2\x17.kith.v1.Sanction.StateR\x05state\x12\x19\n" +
+	"\bended_at\x18\t \x01(\x03R\aendedAt\x12(\n" +
+	"\x04rule\x18\n" +
+	" \x01(\x0e2\x14.kith.v1.Case.ReasonR\x04rule\x123\n" +
+	"\asubject\x18\v \x01(\x0e2\x19.kith.v1.CaseSubject.TypeR\asubject\x12'\n" +
+	"\x0fcontent_removed\x18\f \x01(\bR\x0econtentRemoved\x12'\n" +
+	"\x0fconversation_id\x18\r \x01(\x04R\x0econversationId\x12\x19\n" +
+	"\btribe_id\x18\x0e \x01(\x04R\atribeId\x12 \n" +
+	"\breviewer\x18\x0f \x01(\x06B\x04\xb0\xb5\x18\x01R\breviewer\x126\n" +
+	"\fappeal_state\x18\x10 \x01(\x0e2\x13.kith.v1.Case.StateR\vappealState\x12$\n" +
+	"\n" +
+	"appealable\x18\x11 \x01(\bB\x04\xb0\xb5\x18\x01R\n" +
+	"appealable\"S\n" +
+	"\x04Kind\x12\x14\n" +
+	"\x10KIND_UNSPECIFIED\x10\x00\x12\v\n" +
+	"\aLIMITED\x10\x01\x12\r\n" +
+	"\tSUSPENDED\x10\x02\x12\v\n" +
+	"\aREMOVED\x10\x03\x12\f\n" +
+	"\bDELISTED\x10\x04\"A\n" +
+	"\x05State\x12\x15\n" +
+	"\x11STATE_UNSPECIFIED\x10\x00\x12\n" +
+	"\n" +
+	"\x06ACTIVE\x10\x01\x12\t\n" +
+	"\x05ENDED\x10\x02\x12\n" +
+	"\n" +
+	"\x06LIFTED\x10\x03:p\x9a\xb5\x18l\b\xa0\a\x1a+to enforce and explain moderation decisions*\x11account/sanctions0\x01@\x01J\x01\x06R\x02idX\x01b\x10security_log_ttlr\bended_at\"\xcd\x05\n" +
 	"\tCaseEntry\x12\x16\n" +
 	"\x03seq\x18\x01 \x01(\x04B\x04\xb0\xb5\x18\x01R\x03seq\x12+\n" +
 	"\x04type\x18\x02 \x01(\x0e2\x17.kith.v1.CaseEntry.TypeR\x04type\x12\x0e\n" +
@@ -1415,6 +1755,7 @@ const file_actors_trust_trust_proto_rawDesc = "" +
 	"staff_only\x18\x06 \x01(\bB\x04\xb0\xb5\x18\x01R\tstaffOnly\x12\x12\n" +
 	"\x04text\x18\a \x01(\tR\x04text\x12,\n" +
 	"\x06reason\x18\b \x01(\x0e2\x14.kith.v1.Case.ReasonR\x06reason\x123\n" +
+	"\bsanction\x18# \x01(\v2\x11.kith.v1.SanctionB\x04\xb0\xb5\x18\x01R\bsanction\x123\n" +
 	"\bevidence\x18\t \x01(\v2\x11.kith.v1.EvidenceB\x04\xb0\xb5\x18\x01R\bevidence\x127\n" +
 	"\bdecision\x18\n" +
 	" \x01(\v2\x15.kith.v1.CaseDecisionB\x04\xb0\xb5\x18\x01R\bdecision\"\x9c\x01\n" +
@@ -1431,14 +1772,15 @@ const file_actors_trust_trust_proto_rawDesc = "" +
 	"\tREJECTION\x10\b\x12\b\n" +
 	"\x04MOVE\x10\t\x12\r\n" +
 	"\tEXTENSION\x10\n" +
-	":\x87\x01\x9a\xb5\x18\x82\x01\b\x81\a\x1aato handle reports, appeals and requests; a case under staff review outlives the accounts involved*\x05cases0\x01@\x01J\x01\x06R\x03seqX\x01j\x05party\"\x89\x01\n" +
+	":\x87\x01\x9a\xb5\x18\x82\x01\b\x81\a\x1aato handle reports, appeals and requests; a case under staff review outlives the accounts involved*\x05cases0\x01@\x01J\x01\x06R\x03seqX\x01j\x05party\"\xa7\x01\n" +
 	"\bEvidence\x12*\n" +
 	"\acontent\x18\x01 \x01(\v2\x10.kith.v1.ContentR\acontent\x12\x17\n" +
 	"\asent_at\x18\x02 \x01(\x03R\x06sentAt\x12\x18\n" +
 	"\acontext\x18\x03 \x01(\bR\acontext\x12\x1e\n" +
 	"\n" +
 	"unverified\x18\x04 \x01(\bR\n" +
-	"unverified\"\xb1\x04\n" +
+	"unverified\x12\x1c\n" +
+	"\tforwarded\x18( \x01(\bR\tforwarded\"\xdb\x04\n" +
 	"\fCaseDecision\x127\n" +
 	"\aoutcome\x18\x01 \x01(\x0e2\x1d.kith.v1.CaseDecision.OutcomeR\aoutcome\x12\x1c\n" +
 	"\tstatement\x18\x02 \x01(\tR\tstatement\x12\x1d\n" +
@@ -1446,7 +1788,8 @@ const file_actors_trust_trust_proto_rawDesc = "" +
 	"birth_date\x18A \x01(\tR\tbirthDate\x12 \n" +
 	"\flost_user_id\x18B \x01(\tR\n" +
 	"lostUserId\x122\n" +
-	"\bsanction\x18\x03 \x01(\x0e2\x16.kith.v1.Sanction.KindR\bsanction\x12%\n" +
+	"\bsanction\x18\x03 \x01(\x0e2\x16.kith.v1.Sanction.KindR\bsanction\x12(\n" +
+	"\x04rule\x18# \x01(\x0e2\x14.kith.v1.Case.ReasonR\x04rule\x12%\n" +
 	"\x0eduration_hours\x18\x04 \x01(\rR\rdurationHours\x12%\n" +
 	"\x0eremove_content\x18\x05 \x01(\bR\rremoveContent\"\x86\x02\n" +
 	"\aOutcome\x12\x17\n" +
@@ -1549,54 +1892,63 @@ func file_actors_trust_trust_proto_rawDescGZIP() []byte {
 	return file_actors_trust_trust_proto_rawDescData
 }
 
-var file_actors_trust_trust_proto_enumTypes = make([]protoimpl.EnumInfo, 7)
-var file_actors_trust_trust_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
+var file_actors_trust_trust_proto_enumTypes = make([]protoimpl.EnumInfo, 9)
+var file_actors_trust_trust_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
 var file_actors_trust_trust_proto_goTypes = []any{
 	(Case_Kind)(0),               // 0: kith.v1.Case.Kind
 	(Case_State)(0),              // 1: kith.v1.Case.State
 	(Case_Reason)(0),             // 2: kith.v1.Case.Reason
 	(CaseSubject_Type)(0),        // 3: kith.v1.CaseSubject.Type
-	(CaseEntry_Type)(0),          // 4: kith.v1.CaseEntry.Type
-	(CaseDecision_Outcome)(0),    // 5: kith.v1.CaseDecision.Outcome
-	(CaseDeadlineAlert_Level)(0), // 6: kith.v1.CaseDeadlineAlert.Level
-	(*Case)(nil),                 // 7: kith.v1.Case
-	(*CaseSubject)(nil),          // 8: kith.v1.CaseSubject
-	(*CaseEntry)(nil),            // 9: kith.v1.CaseEntry
-	(*Evidence)(nil),             // 10: kith.v1.Evidence
-	(*CaseDecision)(nil),         // 11: kith.v1.CaseDecision
-	(*CaseUser)(nil),             // 12: kith.v1.CaseUser
-	(*CaseQueued)(nil),           // 13: kith.v1.CaseQueued
-	(*CaseDeadlineAlert)(nil),    // 14: kith.v1.CaseDeadlineAlert
-	(StaffMember_Role)(0),        // 15: kith.v1.StaffMember.Role
-	(*Content)(nil),              // 16: kith.v1.Content
-	(Sanction_Kind)(0),           // 17: kith.v1.Sanction.Kind
+	(Sanction_Kind)(0),           // 4: kith.v1.Sanction.Kind
+	(Sanction_State)(0),          // 5: kith.v1.Sanction.State
+	(CaseEntry_Type)(0),          // 6: kith.v1.CaseEntry.Type
+	(CaseDecision_Outcome)(0),    // 7: kith.v1.CaseDecision.Outcome
+	(CaseDeadlineAlert_Level)(0), // 8: kith.v1.CaseDeadlineAlert.Level
+	(*Case)(nil),                 // 9: kith.v1.Case
+	(*CaseSubject)(nil),          // 10: kith.v1.CaseSubject
+	(*Sanction)(nil),             // 11: kith.v1.Sanction
+	(*CaseEntry)(nil),            // 12: kith.v1.CaseEntry
+	(*Evidence)(nil),             // 13: kith.v1.Evidence
+	(*CaseDecision)(nil),         // 14: kith.v1.CaseDecision
+	(*CaseUser)(nil),             // 15: kith.v1.CaseUser
+	(*CaseQueued)(nil),           // 16: kith.v1.CaseQueued
+	(*CaseDeadlineAlert)(nil),    // 17: kith.v1.CaseDeadlineAlert
+	(StaffMember_Role)(0),        // 18: kith.v1.StaffMember.Role
+	(*Content)(nil),              // 19: kith.v1.Content
 }
 var file_actors_trust_trust_proto_depIdxs = []int32{
 	0,  // 0: kith.v1.Case.kind:type_name -> kith.v1.Case.Kind
 	1,  // 1: kith.v1.Case.state:type_name -> kith.v1.Case.State
 	2,  // 2: kith.v1.Case.reason:type_name -> kith.v1.Case.Reason
-	8,  // 3: kith.v1.Case.subject:type_name -> kith.v1.CaseSubject
-	15, // 4: kith.v1.Case.queue:type_name -> kith.v1.StaffMember.Role
-	6,  // 5: kith.v1.Case.alert:type_name -> kith.v1.CaseDeadlineAlert.Level
-	11, // 6: kith.v1.Case.proposal:type_name -> kith.v1.CaseDecision
-	5,  // 7: kith.v1.Case.outcome:type_name -> kith.v1.CaseDecision.Outcome
+	10, // 3: kith.v1.Case.subject:type_name -> kith.v1.CaseSubject
+	18, // 4: kith.v1.Case.queue:type_name -> kith.v1.StaffMember.Role
+	8,  // 5: kith.v1.Case.alert:type_name -> kith.v1.CaseDeadlineAlert.Level
+	14, // 6: kith.v1.Case.proposal:type_name -> kith.v1.CaseDecision
+	7,  // 7: kith.v1.Case.outcome:type_name -> kith.v1.CaseDecision.Outcome
 	3,  // 8: kith.v1.CaseSubject.type:type_name -> kith.v1.CaseSubject.Type
-	4,  // 9: kith.v1.CaseEntry.type:type_name -> kith.v1.CaseEntry.Type
-	2,  // 10: kith.v1.CaseEntry.reason:type_name -> kith.v1.Case.Reason
-	10, // 11: kith.v1.CaseEntry.evidence:type_name -> kith.v1.Evidence
-	11, // 12: kith.v1.CaseEntry.decision:type_name -> kith.v1.CaseDecision
-	16, // 13: kith.v1.Evidence.content:type_name -> kith.v1.Content
-	5,  // 14: kith.v1.CaseDecision.outcome:type_name -> kith.v1.CaseDecision.Outcome
-	17, // 15: kith.v1.CaseDecision.sanction:type_name -> kith.v1.Sanction.Kind
-	0,  // 16: kith.v1.CaseQueued.kind:type_name -> kith.v1.Case.Kind
-	15, // 17: kith.v1.CaseQueued.queue:type_name -> kith.v1.StaffMember.Role
-	15, // 18: kith.v1.CaseDeadlineAlert.queue:type_name -> kith.v1.StaffMember.Role
-	6,  // 19: kith.v1.CaseDeadlineAlert.level:type_name -> kith.v1.CaseDeadlineAlert.Level
-	20, // [20:20] is the sub-list for method output_type
-	20, // [20:20] is the sub-list for method input_type
-	20, // [20:20] is the sub-list for extension type_name
-	20, // [20:20] is the sub-list for extension extendee
-	0,  // [0:20] is the sub-list for field type_name
+	4,  // 9: kith.v1.Sanction.kind:type_name -> kith.v1.Sanction.Kind
+	5,  // 10: kith.v1.Sanction.state:type_name -> kith.v1.Sanction.State
+	2,  // 11: kith.v1.Sanction.rule:type_name -> kith.v1.Case.Reason
+	3,  // 12: kith.v1.Sanction.subject:type_name -> kith.v1.CaseSubject.Type
+	1,  // 13: kith.v1.Sanction.appeal_state:type_name -> kith.v1.Case.State
+	6,  // 14: kith.v1.CaseEntry.type:type_name -> kith.v1.CaseEntry.Type
+	2,  // 15: kith.v1.CaseEntry.reason:type_name -> kith.v1.Case.Reason
+	11, // 16: kith.v1.CaseEntry.sanction:type_name -> kith.v1.Sanction
+	13, // 17: kith.v1.CaseEntry.evidence:type_name -> kith.v1.Evidence
+	14, // 18: kith.v1.CaseEntry.decision:type_name -> kith.v1.CaseDecision
+	19, // 19: kith.v1.Evidence.content:type_name -> kith.v1.Content
+	7,  // 20: kith.v1.CaseDecision.outcome:type_name -> kith.v1.CaseDecision.Outcome
+	4,  // 21: kith.v1.CaseDecision.sanction:type_name -> kith.v1.Sanction.Kind
+	2,  // 22: kith.v1.CaseDecision.rule:type_name -> kith.v1.Case.Reason
+	0,  // 23: kith.v1.CaseQueued.kind:type_name -> kith.v1.Case.Kind
+	18, // 24: kith.v1.CaseQueued.queue:type_name -> kith.v1.StaffMember.Role
+	18, // 25: kith.v1.CaseDeadlineAlert.queue:type_name -> kith.v1.StaffMember.Role
+	8,  // 26: kith.v1.CaseDeadlineAlert.level:type_name -> kith.v1.CaseDeadlineAlert.Level
+	27, // [27:27] is the sub-list for method output_type
+	27, // [27:27] is the sub-list for method input_type
+	27, // [27:27] is the sub-list for extension type_name
+	27, // [27:27] is the sub-list for extension extendee
+	0,  // [0:27] is the sub-list for field type_name
 }
 
 func init() { file_actors_trust_trust_proto_init() }
@@ -1605,7 +1957,6 @@ func file_actors_trust_trust_proto_init() {
 		return
 	}
 	file_actors_feature_messages_messages_proto_init()
-	file_actors_feature_sanctions_sanctions_proto_init()
 	file_actors_feature_staff_staff_proto_init()
 	file_actors_pb_options_proto_init()
 	type x struct{}
@@ -1613,8 +1964,8 @@ func file_actors_trust_trust_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_trust_trust_proto_rawDesc), len(file_actors_trust_trust_proto_rawDesc)),
-			NumEnums:      7,
-			NumMessages:   8,
+			NumEnums:      9,
+			NumMessages:   9,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

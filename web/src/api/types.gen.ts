@@ -288,10 +288,10 @@ export interface Methods {
   'Users.Get': [GetUserRequest, GetUserResponse];
   /**
    * Suspend disconnects a user and blocks their access until Reinstate is called. A suspended user can
-   * still export their data and delete their account.
+   * still appeal, contact support, export their data and delete their account.
    */
   'Users.Suspend': [SuspendUserRequest, SuspendUserResponse];
-  /** Reinstate lifts a user's suspension. It does nothing if the user is not suspended. */
+  /** Reinstate lifts all of a user's suspensions. It does nothing if the user is not suspended. */
   'Users.Reinstate': [ReinstateUserRequest, ReinstateUserResponse];
   /**
    * Token issues an access token for a user, in stored tenants and in tenants with `accounts = "kith"`.
@@ -1526,6 +1526,14 @@ export interface Methods {
   'Reminders.Cancel': [CancelReminderRequest, CancelReminderResponse];
   /** List returns all of the caller's reminders, earliest first. Due reminders are kept for `reminder_ttl`. */
   'Reminders.List': [ListRemindersRequest, ListRemindersResponse];
+  /**
+   * Send reports a message, post, comment, album item, conversation or user that the caller can see, and copies
+   * it as evidence. The case then appears in Cases.Mine. The reported user and a tribe's moderators are not
+   * told who sent the report.
+   *
+   * A user counts once per case, and can send `max_reports_per_day` reports (`daily_report_limit_reached`).
+   */
+  'Reports.Send': [SendReportRequest, SendReportResponse];
   /** Create creates a room owned by the caller. Any user may call it. */
   'Rooms.Create': [CreateRoomRequest, CreateRoomResponse];
   /**
@@ -1584,6 +1592,23 @@ export interface Methods {
    * call it.
    */
   'Rooms.Attributes': [RoomAttributesRequest, RoomAttributesResponse];
+  /**
+   * List returns the caller's sanctions: active ones first, then newest first. It never identifies a
+   * reporter or a reviewer.
+   */
+  'Sanctions.List': [ListSanctionsRequest, ListSanctionsResponse];
+  /**
+   * Appeal asks another reviewer to lift one of the caller's sanctions. It opens a case whose ID is the
+   * sanction's ID. A sanction can be appealed once, while it is active or within 180 days of the decision.
+   */
+  'Sanctions.Appeal': [AppealSanctionRequest, AppealSanctionResponse];
+  /**
+   * History lists the sanctions of the user that a case is about. The case must be in the moderation queue,
+   * and the caller must have claimed it.
+   */
+  'Sanctions.History': [SanctionHistoryRequest, ListSanctionsResponse];
+  /** Lift undoes one of the sanctions that History returns, without an appeal. The case can be closed. */
+  'Sanctions.Lift': [LiftSanctionRequest, LiftSanctionResponse];
   /**
    * Open returns the caller's saved messages chat. The first call creates it and adds it to the chat list.
    * Use Messages.Send to write a note, and Messages.Forward to save a message. `edit_window` does not apply
@@ -1891,33 +1916,6 @@ export interface Methods {
   /** RemoveGroup detaches a group from its tribe, or dissolves it. The caller needs the right DELETE_MESSAGES in the tribe. */
   'Tribes.RemoveGroup': [RemoveTribeGroupRequest, RemoveTribeGroupResponse];
   /**
-   * Send reports a tribe, page, post, album item or comment that the caller can see. In a tribe, it can
-   * also report a member or a message in one of the tribe's groups. Reporting the same item again has no
-   * effect. Each user can send `max_reports_per_day` reports (`daily_report_limit_reached`).
-   */
-  'Reports.Send': [SendReportRequest, SendReportResponse];
-  /**
-   * List returns a tribe's open cases, oldest first. It requires the DELETE_MESSAGES right. A server key
-   * can also list the cases of a page.
-   */
-  'Reports.List': [ListReportsRequest, ListReportsResponse];
-  /**
-   * Decide resolves a case by dismissing it or removing the content, and deletes the case's copy of that
-   * content. It requires the DELETE_MESSAGES right, and fails with `case_not_found` if the case was
-   * already decided.
-   *
-   * If a moderator decides a case that also went to the operator, it stays open for the operator. To
-   * restrict or ban the reported user, use Groups.
-   */
-  'Reports.Decide': [DecideReportRequest, DecideReportResponse];
-  /**
-   * Waiting lists the operator's open cases across all tribes and pages: severe cases first, then oldest
-   * first. It requires a server key.
-   */
-  'Reports.Waiting': [WaitingReportsRequest, WaitingReportsResponse];
-  /** Notices lists the caller's content that moderators have removed, with their reasons, newest first. */
-  'Reports.Notices': [RemovalNoticesRequest, RemovalNoticesResponse];
-  /**
    * Type sends the caller's current activity to the other members as a Typed signal. Repeat it every few
    * seconds while the activity continues. The caller needs the SEND right.
    *
@@ -2058,6 +2056,8 @@ export type Query =
   | 'Rooms.People'
   | 'Rooms.Statuses'
   | 'Rooms.Attributes'
+  | 'Sanctions.List'
+  | 'Sanctions.History'
   | 'Search.Messages'
   | 'Search.Within'
   | 'Search.Names'
@@ -2078,9 +2078,6 @@ export type Query =
   | 'Tribes.List'
   | 'Tribes.MembershipLog'
   | 'Tribes.Groups'
-  | 'Reports.List'
-  | 'Reports.Waiting'
-  | 'Reports.Notices'
   | 'Vault.Get'
   | 'Vault.List';
 export type Command = Exclude<keyof Methods, Query>;
@@ -2200,11 +2197,15 @@ export interface Events {
   ReactionCountsChanged: ReactionCountsChanged;
   RemindersChanged: RemindersChanged;
   ReminderDue: ReminderDue;
+  ReportsChanged: ReportsChanged;
   RoomMessage: RoomMessage;
   RoomOccupancy: RoomOccupancy;
   RoomChanged: RoomChanged;
   RoomAttributeSet: RoomAttributeSet;
   RoomStatusChanged: RoomStatusChanged;
+  SanctionImposed: SanctionImposed;
+  SanctionLifted: SanctionLifted;
+  AccountLimitChanged: AccountLimitChanged;
   CredentialsChanged: CredentialsChanged;
   SignedIn: SignedIn;
   StickersChanged: StickersChanged;
@@ -2217,9 +2218,6 @@ export interface Events {
   TribeRestored: TribeRestored;
   TribeGroupsChanged: TribeGroupsChanged;
   GroupDetached: GroupDetached;
-  ReportsChanged: ReportsChanged;
-  ContentRemoved: ContentRemoved;
-  ReportEscalated: ReportEscalated;
   Typed: Typed;
   VaultChanged: VaultChanged;
 }
@@ -2241,6 +2239,7 @@ export type Signal =
   | 'CameNear'
   | 'LiveEnded'
   | 'ReactionCountsChanged'
+  | 'ReportsChanged'
   | 'RoomMessage'
   | 'RoomOccupancy'
   | 'RoomChanged'
@@ -2248,7 +2247,6 @@ export type Signal =
   | 'RoomStatusChanged'
   | 'ScheduledChanged'
   | 'TribeGroupsChanged'
-  | 'ReportsChanged'
   | 'Typed';
 
 interface Stored {
@@ -2624,7 +2622,7 @@ export interface RevokeRequest {
   seq?: number;
   /**
    * A tribe moderator's reason for deleting a post or comment, up to 500 characters. The author sees it in
-   * Reports.Notices.
+   * Sanctions.List.
    */
   reason?: string;
 }
@@ -4120,17 +4118,6 @@ export interface AuditEntry {
   salt?: string;
 }
 
-export type SanctionKind =
-  | 'KIND_UNSPECIFIED'
-  /** The user cannot contact strangers or write in public places. */
-  | 'LIMITED'
-  /** The user can only use cases, export their data and delete their account. */
-  | 'SUSPENDED'
-  /** The user's content was deleted. */
-  | 'REMOVED'
-  /** The user's tribe, channel, group or page is no longer public. */
-  | 'DELISTED';
-
 export type CaseKind =
   | 'KIND_UNSPECIFIED'
   | 'REPORT'
@@ -4235,10 +4222,62 @@ export interface CaseSubject {
   /** The reported conversation, or the one that contains the item. */
   conversation_id?: number;
   seq?: number;
-  /** For an album item, its ID. */
+  /** For an album item, its ID. For a message that the server does not store, a hash. */
   item_id?: number;
   /** When the item was last edited, in Unix milliseconds. Each version has its own case. */
   edited_at?: number;
+}
+
+export type SanctionKind =
+  | 'KIND_UNSPECIFIED'
+  /** The user cannot contact strangers or write in public places. */
+  | 'LIMITED'
+  /** The user can only use cases, export their data and delete their account. */
+  | 'SUSPENDED'
+  /** The user's content was deleted. */
+  | 'REMOVED'
+  /** Non-members can no longer find or read the user's tribe, channel, group or page. */
+  | 'DELISTED';
+
+export type SanctionState =
+  | 'STATE_UNSPECIFIED'
+  | 'ACTIVE'
+  /** It has expired. A removal has this state from the start. */
+  | 'ENDED'
+  | 'LIFTED';
+
+/** A Sanction is a measure against a user or their content. All times are Unix milliseconds. */
+export interface Sanction {
+  /** Also the ID of its appeal's case. */
+  id?: number;
+  kind?: SanctionKind;
+  /** The case that led to it, or 0. The user cannot read that case. */
+  case_id?: number;
+  /** The reviewer's explanation. It can be empty for a removal in a tribe, or for an automated sanction. */
+  statement?: string;
+  at?: number;
+  /** Zero if it does not expire. */
+  until?: number;
+  /** Whether it was imposed without review by a person. */
+  automated?: boolean;
+  state?: SanctionState;
+  ended_at?: number;
+  /** The rule that was broken, if known. */
+  rule?: CaseReason;
+  /** The type of the item that broke it. */
+  subject?: CaseSubjectType;
+  /** Whether that item was deleted. */
+  content_removed?: boolean;
+  /** With DELISTED, the conversation. */
+  conversation_id?: number;
+  /** The tribe whose moderator decided, or 0 for staff. */
+  tribe_id?: number;
+  /** A keyed hash of the reviewer's ID. Clients do not receive it. */
+  reviewer?: number;
+  /** Unspecified if the user has not appealed. */
+  appeal_state?: CaseState;
+  /** Whether the user can appeal now. Set only in lists. */
+  appealable?: boolean;
 }
 
 export type CaseEntryType =
@@ -4272,11 +4311,16 @@ export interface CaseEntry {
   staff_only?: boolean;
   text?: string;
   reason?: CaseReason;
+  /** In the first entry of an appeal, the appealed sanction. */
+  sanction?: Sanction;
   evidence?: Evidence;
   decision?: CaseDecision;
 }
 
-/** Evidence is a copy of reported content. It remains when the original is edited or deleted. */
+/**
+ * Evidence is a copy of reported content. It remains when the original is edited or deleted. To download
+ * its files, pass `case_id`.
+ */
 export interface Evidence {
   /** A profile or a conversation's description is represented as a post. */
   content?: Content;
@@ -4286,6 +4330,8 @@ export interface Evidence {
   context?: boolean;
   /** Whether the reporter supplied the content, and the server could not verify it. */
   unverified?: boolean;
+  /** Whether the entry's author forwarded the content from another message. */
+  forwarded?: boolean;
 }
 
 export type CaseDecisionOutcome =
@@ -4339,6 +4385,8 @@ export interface CaseDecision {
   lost_user_id?: string;
   /** With SANCTION. */
   sanction?: SanctionKind;
+  /** With SANCTION: the rule that was broken. Defaults to the case's reason. */
+  rule?: CaseReason;
   /** With SANCTION. Zero means until it is lifted. */
   duration_hours?: number;
   /** With SANCTION: also deletes the reported content. */
@@ -5286,7 +5334,7 @@ export type Requirement =
   | 'HAVE_GUARDIAN'
   /** The account is scheduled for deletion. Accounts.CancelDelete restores it. */
   | 'KEEP_ACCOUNT'
-  /** The user is suspended. Only the operator or the app's backend can lift the suspension. */
+  /** The user is suspended. Sanctions.List has the details, and Sanctions.Appeal contests it. */
   | 'BE_REINSTATED';
 
 export type RequirementsRequest = Record<string, never>;
@@ -6816,7 +6864,8 @@ export type DeleteFileResponse = Record<string, never>;
  * A FilePlace identifies a file and the context that gives the caller access to it. Along with `ref`, set:
  * - `conversation_id` and `seq` for a message attachment
  * - `user_id` for a user's avatar, or an image in their friend verification questions
- * - only `conversation_id` for a group's or channel's photo, a tribe's cover, or a file in a tribe's report
+ * - only `conversation_id` for a group's or channel's photo, or a tribe's cover
+ * - `case_id` for a file in a case's evidence
  * - nothing else for the caller's own file or a sticker in a pack
  */
 export interface FilePlace {
@@ -6825,6 +6874,7 @@ export interface FilePlace {
   conversation_id?: number;
   seq?: number;
   user_id?: string;
+  case_id?: number;
 }
 
 export interface LinkFileRequest {
@@ -9567,6 +9617,62 @@ export interface ReminderDue {
   seq?: number;
 }
 
+/**
+ * SendReportRequest identifies the reported item. Set:
+ * - `conversation_id` and `seq` for a message, post or comment, and also `item_id` for an album item
+ * - only `conversation_id` for a group, channel, room, tribe or page
+ * - `user_id` for a user, and optionally the `conversation_id` in which the caller sees them
+ * - `conversation_id`, `seq` and `decrypted` for a message in an encrypted conversation
+ * - `user_id` and `decrypted` for a message in a secret chat
+ * - `conversation_id`, `user_id` and `room_message` for a message in a room
+ */
+export interface SendReportRequest {
+  /** For a comment, the ID of its thread. */
+  conversation_id?: number;
+  request_id?: string;
+  /** An invite link token, if the caller sees only the link's preview. */
+  link?: string;
+  seq?: number;
+  user_id?: string;
+  reason?: CaseReason;
+  /** Optional details, up to 1,024 characters. */
+  text?: string;
+  item_id?: number;
+  /** Also copies up to five earlier messages or comments that the caller can read. */
+  include_earlier?: boolean;
+  /** Up to five earlier messages, oldest first, followed by the reported message. */
+  decrypted?: DecryptedMessage[];
+  room_message?: Content;
+}
+
+export type SendReportResponse = Record<string, never>;
+
+/**
+ * A DecryptedMessage is an end-to-end encrypted message that a reporter discloses. It is marked as unverified
+ * unless it matches the commitment that its author sent.
+ */
+export interface DecryptedMessage {
+  /** The seq of the message, or of its last edit. Zero in a secret chat. */
+  seq?: number;
+  /** The 32-byte commitment key. Empty in a secret chat. */
+  key?: string;
+  /** The decrypted JSON payload, unchanged. At most 20 KiB. */
+  payload?: string;
+  /** In a secret chat: whether the reporter wrote this earlier message. */
+  own?: boolean;
+  /**
+   * The refs of its attachments, which the reporter has decrypted and uploaded. They are always unverified.
+   * A report can have up to 10.
+   */
+  uploads?: string[];
+}
+
+/**
+ * ReportsChanged is sent to a tribe's moderators when a case enters, changes in or leaves their queue. Call
+ * Cases.List to refresh.
+ */
+export type ReportsChanged = Record<string, never>;
+
 /** RoomInfo contains the details of a room that all occupants can see. */
 export interface RoomInfo {
   conversation_id?: number;
@@ -9804,6 +9910,64 @@ export interface RoomStatus {
 export interface RoomAttribute {
   key?: string;
   value?: string;
+}
+
+export interface ListSanctionsRequest {
+  /** The cursor from the previous response. Omit it for the first page. */
+  cursor?: string;
+}
+
+export interface ListSanctionsResponse {
+  sanctions?: Sanction[];
+  /** The cursor for the next page. Empty on the last page. */
+  cursor?: string;
+}
+
+export interface AppealSanctionRequest {
+  sanction_id: number;
+  request_id?: string;
+  /** Why the decision is wrong, in up to 4,096 characters. */
+  text?: string;
+}
+
+export interface AppealSanctionResponse {
+  case_id?: number;
+  /** The deadline for the decision, in Unix milliseconds. */
+  due_at?: number;
+}
+
+export interface SanctionHistoryRequest {
+  case_id: number;
+  /** The cursor from the previous response. Omit it for the first page. */
+  cursor?: string;
+}
+
+export interface LiftSanctionRequest {
+  case_id: number;
+  request_id?: string;
+  sanction_id?: number;
+  /** The reason, which is added to the case as a note for staff. */
+  text?: string;
+}
+
+export type LiftSanctionResponse = Record<string, never>;
+
+/** SanctionImposed is sent to a user who receives a sanction. It omits the statement. */
+export interface SanctionImposed {
+  sanction?: Sanction;
+}
+
+/** SanctionLifted is sent to a user when a sanction is undone, but not when it expires. It omits the statement. */
+export interface SanctionLifted {
+  sanction?: Sanction;
+}
+
+/**
+ * AccountLimitChanged is sent to a user when their first active LIMITED sanction starts, and when the last
+ * one ends.
+ */
+export interface AccountLimitChanged {
+  limited?: boolean;
 }
 
 export interface OpenSavedMessagesRequest {
@@ -11017,98 +11181,6 @@ export interface RemoveTribeGroupRequest {
 
 export type RemoveTribeGroupResponse = Record<string, never>;
 
-/**
- * SendReportRequest identifies what is being reported. Set `seq` for a post or message, `user_id` for a
- * member, or neither for the tribe or page itself.
- */
-export interface SendReportRequest {
-  /** The ID of the tribe or page. */
-  conversation_id: number;
-  request_id?: string;
-  /** The ID of the thread or group that contains the message. Zero for a post. */
-  place_id?: number;
-  seq?: number;
-  user_id?: string;
-  reason?: CaseReportReason;
-  /**
-   * Optional details for adult moderators and the operator, up to 1,024 characters. Moderators do not
-   * receive the text if the caller is banned.
-   */
-  text?: string;
-  /** To report an album item, its ID. `seq` must identify the album. */
-  item_id?: number;
-}
-
-export type SendReportResponse = Record<string, never>;
-
-export interface ListReportsRequest {
-  conversation_id: number;
-  /** The cursor from the previous response. Omit it for the first page. */
-  cursor?: string;
-  /** The page size. The default and maximum is 20. */
-  limit?: number;
-  /** If set, returns only this case. */
-  case_id?: number;
-}
-
-export interface ListReportsResponse {
-  cases?: ReportCaseItem[];
-  /** The cursor for the next page. Empty on the last page. */
-  cursor?: string;
-  /** The total number of open cases that the caller can see. */
-  open?: number;
-}
-
-export interface ReportCaseItem {
-  id?: number;
-  about?: ReportCase;
-  /**
-   * The content as it was when first reported. To download its files, pass the tribe's or page's
-   * `conversation_id` and no `seq`. For a reported tribe, it contains the name, description, rules, tags,
-   * question and cover. For a page, it contains the owner's profile.
-   */
-  content?: Content;
-  /** The first 10 reports, and the first severe report. */
-  reports?: CaseReport[];
-}
-
-export interface DecideReportRequest {
-  conversation_id: number;
-  request_id?: string;
-  case_id?: number;
-  /** True deletes the content for everyone. False dismisses the case. */
-  remove?: boolean;
-  /** Required with `remove`, and shown to the author. Up to 500 characters. */
-  reason?: string;
-  /** Hands the case over to the operator. Can be combined with `remove`. */
-  escalate?: boolean;
-}
-
-export type DecideReportResponse = Record<string, never>;
-
-export interface WaitingReportsRequest {
-  /** The cursor from the previous response. Omit it for the first page. */
-  cursor?: string;
-  /** The page size. The tenant's policy sets the default and maximum. */
-  limit?: number;
-}
-
-export interface WaitingReportsResponse {
-  /** Call Reports.List for the details of a case. */
-  cases?: OperatorCase[];
-  /** The cursor for the next page. Empty on the last page. */
-  cursor?: string;
-  /** The totals for the whole queue. */
-  all?: OperatorCases;
-}
-
-export type RemovalNoticesRequest = Record<string, never>;
-
-export interface RemovalNoticesResponse {
-  /** The 40 most recent notices. */
-  notices?: RemovalNotice[];
-}
-
 /** TribeFounded is the first event of a tribe. */
 export interface TribeFounded {
   name?: string;
@@ -11138,25 +11210,6 @@ export type TribeGroupsChanged = Record<string, never>;
 /** GroupDetached is sent to a group's members when it is detached from its tribe and becomes invite-only. */
 export type GroupDetached = Record<string, never>;
 
-/**
- * ReportsChanged is sent to a tribe's moderators when a case is opened, updated or decided. Call
- * Reports.List to refresh.
- */
-export type ReportsChanged = Record<string, never>;
-
-/** ContentRemoved is sent to a user when a moderator removes their content. */
-export interface ContentRemoved {
-  notice?: RemovalNotice;
-}
-
-/**
- * ReportEscalated is sent when a case enters the operator's queue or becomes severe. Only webhooks receive
- * it.
- */
-export interface ReportEscalated {
-  report?: OperatorCase;
-}
-
 export type TribeRecordWhat =
   | 'WHAT_UNSPECIFIED'
   | 'FOUNDED'
@@ -11171,110 +11224,6 @@ export type TribeRecordWhat =
   | 'APPROVED'
   | 'LEFT'
   | 'REMOVED';
-
-export type ReportCaseKind =
-  | 'KIND_UNSPECIFIED'
-  | 'POST'
-  | 'COMMENT'
-  /** A message in one of the tribe's groups. */
-  | 'MESSAGE'
-  | 'PERSON'
-  | 'ALBUM_ITEM'
-  /** The tribe itself. `accused` is its owner. */
-  | 'TRIBE'
-  | 'PAGE';
-
-/**
- * A ReportCase collects the reports about one item. It is excluded from the reported user's data export,
- * because they could infer who reported them.
- */
-export interface ReportCase {
-  kind?: ReportCaseKind;
-  /** The ID of the thread or group that contains the message. */
-  place_id?: number;
-  seq?: number;
-  /** For a comment, the seq of its post. */
-  post?: number;
-  /** The reported user's ID. Empty if their account was already erased. */
-  accused?: string;
-  /** The time of the first report, in Unix milliseconds. */
-  at?: number;
-  reporters?: number;
-  /** The files retained as evidence. */
-  refs?: string[];
-  /** When the message was last edited, in Unix milliseconds. Each version has its own case. */
-  edited_at?: number;
-  /** For an album item, its ID. */
-  item_id?: number;
-  /** Whether the case is in the operator's queue. */
-  for_operator?: boolean;
-  /** Whether the case is hidden from moderators. */
-  only_operator?: boolean;
-  /** Whether any report has the reason CHILD_SAFETY or ILLEGAL. */
-  severe?: boolean;
-  /** Whether a moderator has already removed the content. */
-  removed?: boolean;
-  /** A forwarded message is not copied, and is shown only until it is deleted. */
-  forwarded?: boolean;
-  /**
-   * `lent` and `cover_by` are internal, and are never sent to clients.
-   * Keyed hashes of the refs in a forwarded message.
-   */
-  lent?: number[];
-  /** For a reported tribe, the member number of the cover's uploader. */
-  cover_by?: number;
-}
-
-/** An OperatorCase is an entry in the operator's queue of cases. It contains no user IDs. */
-export interface OperatorCase {
-  /** The ID of the tribe or page. */
-  conversation_id?: number;
-  case_id?: number;
-  kind?: ReportCaseKind;
-  /** The time of the first report, in Unix milliseconds. */
-  at?: number;
-  /** See ReportCase.severe. */
-  severe?: boolean;
-}
-
-/** OperatorCases counts the cases in the operator's queue. */
-export interface OperatorCases {
-  severe?: number;
-  others?: number;
-}
-
-export type CaseReportReason =
-  | 'REASON_UNSPECIFIED'
-  | 'SPAM'
-  | 'HARASSMENT'
-  | 'HATE'
-  | 'VIOLENCE'
-  | 'SEXUAL'
-  | 'CHILD_SAFETY'
-  | 'ILLEGAL'
-  | 'PRIVACY'
-  /** A violation of the tribe's rules. */
-  | 'RULES'
-  | 'OTHER';
-
-/** A CaseReport is one user's report in an open case. */
-export interface CaseReport {
-  reason?: CaseReportReason;
-  text?: string;
-}
-
-/** A RemovalNotice informs a user that a moderator removed their content. */
-export interface RemovalNotice {
-  /** The ID of the tribe or page. */
-  conversation_id?: number;
-  kind?: ReportCaseKind;
-  place_id?: number;
-  seq?: number;
-  /** The moderator's reason. May be empty. */
-  reason?: string;
-  /** Unix milliseconds. */
-  at?: number;
-}
 
 export type Activity =
   /** Typing. */
