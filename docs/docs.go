@@ -112,6 +112,7 @@ func (s *site) chapters() []chapter {
 			guide("monitoring", "Use the console, health checks and Prometheus."),
 			guide("moderation", "Review reports and support requests, meet deadlines, and detect spam."),
 			guide("tenants", "Create, change, suspend and delete tenants without a restart."),
+			guide("staff", "Give users staff roles, and read and verify the audit log."),
 			guide("backups", "Schedule, test and restore backups."),
 			guide("cluster", "Add nodes, upgrade without downtime, and recover from failures."),
 		}},
