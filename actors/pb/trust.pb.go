@@ -625,6 +625,7 @@ type Case struct {
 	TribeId      uint64                  `protobuf:"varint,9,opt,name=tribe_id,json=tribeId,proto3" json:"tribe_id,omitempty"` // The tribe whose moderators handle the case, or 0.
 	Severe       bool                    `protobuf:"varint,10,opt,name=severe,proto3" json:"severe,omitempty"`                 // Whether a report has the reason CHILD_SAFETY or ILLEGAL.
 	Automated    bool                    `protobuf:"varint,11,opt,name=automated,proto3" json:"automated,omitempty"`           // Whether a detector reported the item.
+	Confidential bool                    `protobuf:"varint,30,opt,name=confidential,proto3" json:"confidential,omitempty"`     // Whether a legal order forbids telling the user about the case.
 	Reporters    uint32                  `protobuf:"varint,12,opt,name=reporters,proto3" json:"reporters,omitempty"`
 	Request      *PrivacyRequest         `protobuf:"bytes,45,opt,name=request,proto3" json:"request,omitempty"`                             // For RIGHTS, unless the case began as a support request.
 	Copies       []*DataCopy             `protobuf:"bytes,46,rep,name=copies,proto3" json:"copies,omitempty"`                               // The copies of a legal hold, or the export for a letter.
@@ -750,6 +751,13 @@ func (x *Case) GetSevere() bool {
 func (x *Case) GetAutomated() bool {
 	if x != nil {
 		return x.Automated
+	}
+	return false
+}
+
+func (x *Case) GetConfidential() bool {
+	if x != nil {
+		return x.Confidential
 	}
 	return false
 }
@@ -1677,7 +1685,7 @@ var File_actors_trust_trust_proto protoreflect.FileDescriptor
 
 const file_actors_trust_trust_proto_rawDesc = "" +
 	"\n" +
-	"\x18actors/trust/trust.proto\x12\akith.v1\x1a&actors/feature/messages/messages.proto\x1a!actors/feature/rights/holds.proto\x1a\"actors/feature/rights/rights.proto\x1a actors/feature/staff/staff.proto\x1a\x17actors/pb/options.proto\"\xd2\v\n" +
+	"\x18actors/trust/trust.proto\x12\akith.v1\x1a&actors/feature/messages/messages.proto\x1a!actors/feature/rights/holds.proto\x1a\"actors/feature/rights/rights.proto\x1a actors/feature/staff/staff.proto\x1a\x17actors/pb/options.proto\"\xf6\v\n" +
 	"\x04Case\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12&\n" +
 	"\x04kind\x18\x02 \x01(\x0e2\x12.kith.v1.Case.KindR\x04kind\x12)\n" +
@@ -1690,7 +1698,8 @@ const file_actors_trust_trust_proto_rawDesc = "" +
 	"\btribe_id\x18\t \x01(\x04R\atribeId\x12\x16\n" +
 	"\x06severe\x18\n" +
 	" \x01(\bR\x06severe\x12\x1c\n" +
-	"\tautomated\x18\v \x01(\bR\tautomated\x12\x1c\n" +
+	"\tautomated\x18\v \x01(\bR\tautomated\x12\"\n" +
+	"\fconfidential\x18\x1e \x01(\bR\fconfidential\x12\x1c\n" +
 	"\treporters\x18\f \x01(\rR\treporters\x121\n" +
 	"\arequest\x18- \x01(\v2\x17.kith.v1.PrivacyRequestR\arequest\x12)\n" +
 	"\x06copies\x18. \x03(\v2\x11.kith.v1.DataCopyR\x06copies\x12!\n" +

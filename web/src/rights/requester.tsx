@@ -25,7 +25,12 @@ export const DataRights = () => (
 );
 
 export const DataRequestRow = () => (
-  <HelpRow icon="shield" name={strings.request} hint={strings.requestHint} onClick={() => openSheet(() => <RequestSheet />)} />
+  <HelpRow
+    icon="shield"
+    name={strings.request}
+    hint={strings.requestHint}
+    onClick={() => openSheet(() => <RequestSheet />)}
+  />
 );
 
 interface Draft {
