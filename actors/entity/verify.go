@@ -154,7 +154,7 @@ func (w *verifier) enter(ref Ref, shard uint16) {
 		return
 	}
 	w.stats.Entities++
-	if _, known := w.tenants[ref.Tenant]; !known && ref != TenantRegistry {
+	if _, known := w.tenants[ref.Tenant]; !known && (ref.Tenant != 0 || ref.Kind != pb.Kind_NAME) { // Tenant 0 has the registry and an audit log.
 		w.problem("its tenant has no name")
 	}
 	if _, known := pb.Kind_name[int32(ref.Kind)]; !known || ref.Kind == pb.Kind_KIND_UNSPECIFIED {
