@@ -101,6 +101,7 @@ var imports = map[string]string{
 	"internal/service/calendars":   "actors/entity actors/pb actors/conversation gateway/httpapi gateway/ratelimit",
 	"internal/service/console":     "actors/entity actors/tenancy actors/pb actors/policy actors/user actors/conversation actors/cluster storage internal/backup internal/legal gateway/httpapi internal/monitor internal/service/webhooks internal/service/signin internal/service/files gateway/wire",
 	"internal/service/exports":     "actors/entity gateway/httpapi gateway/ratelimit gateway/wire",
+	"internal/service/diagnostics": "actors/entity actors/pb actors/feature/ actors/invoke gateway/httpapi gateway/ratelimit",
 	"internal/service/files":       "actors/entity actors/tenancy actors/pb actors/policy gateway/httpapi storage/keyfile gateway/ratelimit internal/media internal/outbound internal/legal/processors storage/objects internal/workgroup",
 	"internal/service/mailbox":     "actors/entity actors/pb actors/invoke gateway/httpapi gateway/ratelimit",
 	"internal/service/previews":    "actors/entity actors/pb actors/conversation actors/invoke gateway/httpapi gateway/ratelimit internal/outbound internal/service/files",

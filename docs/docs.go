@@ -27,7 +27,7 @@ const (
 	llmsPath    = "/llms.txt"
 )
 
-//go:embed *.md facts look
+//go:embed *.md export.schema.json facts look
 var embedded embed.FS
 
 // Server describes the running server whose API is documented.
@@ -90,6 +90,7 @@ func (s *site) chapters() []chapter {
 			guide("webhooks", "Receive events on your backend, and check messages before they are sent."),
 			guide("accounts", "Sign users up and in, and recover stolen accounts."),
 			guide("people", "Manage devices, ages, consents and contacts, and export or delete user data."),
+			guide("import", "Read a data export with its JSON Schema, and import it into another account."),
 			guide("encryption", "Use secret chats and end-to-end encrypted groups, and understand what they protect."),
 			guide("encryption-protocol", "Implement end-to-end encryption in your own client."),
 			guide("previews", "Send link previews and contact cards."),
@@ -102,6 +103,7 @@ func (s *site) chapters() []chapter {
 			guide("assistants", "Add AI assistants to conversations, and control what they can read."),
 			guide("ai", "Call assistants from any OpenAI-compatible client."),
 			guide("translation", "Translate messages and transcribe voice messages."),
+			guide("diagnostics", "Collect opt-in crash and usage counts from your apps."),
 		}},
 		{"How-to guides: servers", []page{
 			guide("operating", "Put Kith on the internet, with TLS and email sign-up."),
@@ -110,6 +112,7 @@ func (s *site) chapters() []chapter {
 			guide("monitoring", "Use the console, health checks and Prometheus, and review abuse reports."),
 			guide("tenants", "Create, change, suspend and delete tenants without a restart."),
 			guide("backups", "Schedule, test and restore backups."),
+			guide("regions", "Keep data in one region, and disclose transfers out of it."),
 			guide("cluster", "Add nodes, upgrade without downtime, and recover from failures."),
 		}},
 		{"Reference", []page{
@@ -132,6 +135,7 @@ func (s *site) chapters() []chapter {
 func (s *site) files() map[string]func() []byte {
 	files := map[string]func() []byte{
 		openAPIPath:              s.openAPI,
+		exportSchemaPath:         s.exportSchema,
 		llmsPath:                 s.llms,
 		home + "/kith-types.tgz": typesPackage,
 		home + "/kith.svg":       func() []byte { return []byte(web.Logo) },

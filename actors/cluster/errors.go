@@ -26,6 +26,8 @@ var (
 		"this node cannot join; give it an empty data directory, and check cluster.name and cluster.listen")
 	errNodeVersionTooOld = entity.DefineError(entity.Conflict, "node_version_too_old",
 		"this node runs an older version of kith than the cluster; upgrade it")
+	errNodeRegionMismatch = entity.DefineError(entity.Conflict, "node_region_mismatch",
+		"this node's region is \"{region}\", but the cluster's is \"{cluster_region}\"; all nodes must be in the same region")
 	errNodeNameInUse = entity.DefineError(entity.Exhausted, "node_name_in_use",
 		"a node named {name} is running; stop it if this node replaces it, or choose another cluster.name")
 	errTooManyNodes = entity.DefineError(entity.TooLarge, "too_many_nodes",

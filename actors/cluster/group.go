@@ -104,6 +104,8 @@ func (n *Node) ownIdentity() (*identity, error) {
 		return nil, os.RemoveAll(n.Folders.own(""))
 	case r.Contract > entity.Contract:
 		return nil, fmt.Errorf("the cluster was upgraded to contract %d, but this version of kith supports only %d; upgrade this node", r.Contract, entity.Contract)
+	case r.Region != "" && n.Settings.Region != "" && r.Region != n.Settings.Region: // A rolling restart can set or remove the region.
+		return nil, errNodeRegionMismatch.With(n.Settings.Region, r.Region)
 	}
 	return c, nil
 }

@@ -17,6 +17,7 @@ type membership struct {
 	Cluster     uint64             `json:"cluster"`            // the store's incarnation; a restored store no longer matches
 	Replaces    uint64             `json:"replaces,omitempty"` // ID of the cluster that this one was recovered from
 	Contract    uint32             `json:"contract"`           // the minimum entity.Contract required of members
+	Region      string             `json:"region,omitempty"`   // the leader's region
 	Members     []member           `json:"members"`
 	Removed     []uint64           `json:"removed,omitempty"` // IDs of the last maxRemoved removed members
 	Invitations []invitationRecord `json:"invitations,omitempty"`
@@ -79,7 +80,7 @@ func (r *membership) text() []byte {
 }
 
 func (r *membership) clone() *membership {
-	return &membership{r.Cluster, r.Replaces, r.Contract, slices.Clone(r.Members), slices.Clone(r.Removed), slices.Clone(r.Invitations)}
+	return &membership{r.Cluster, r.Replaces, r.Contract, r.Region, slices.Clone(r.Members), slices.Clone(r.Removed), slices.Clone(r.Invitations)}
 }
 
 // find returns the first matching member, or nil.

@@ -120,6 +120,7 @@ type joinRequest struct {
 	Name     string
 	Addr     string
 	Contract uint32
+	Region   string
 	Secret   []byte // from the invitation
 	HasKey   bool   // the sender has the cluster key; set by the receiver
 }
@@ -236,7 +237,7 @@ func join(ctx context.Context, s Settings, f Folders, c *identity, log *slog.Log
 	if err != nil {
 		return nil, err
 	}
-	a := joinRequest{ID: c.ID, Name: s.name(), Addr: cmp.Or(s.Advertise, c.Listen), Contract: entity.Contract, Secret: secret}
+	a := joinRequest{ID: c.ID, Name: s.name(), Addr: cmp.Or(s.Advertise, c.Listen), Contract: entity.Contract, Region: s.Region, Secret: secret}
 	given, err := requestJoin(ctx, l, addrs, a, s.isFounder(), log)
 	if err != nil {
 		return nil, err

@@ -64,7 +64,7 @@ func (t *term) updateMembership() error {
 			fit = append(fit, m)
 		}
 	}
-	next.Contract = max(now.Contract, contract)
+	next.Contract, next.Region = max(now.Contract, contract), t.Settings.Region
 	// Promote a learner only if an odd number of voters can be reached. Two voters are less available than
 	// one, because losing either loses the quorum.
 	if voters := len(now.ids(true)); voters < t.Settings.Voters && len(fit) > voters%2 {
@@ -129,6 +129,8 @@ func (t *term) admit(a joinRequest) (none struct{}, err error) {
 		return none, errNodeCannotJoin
 	case a.Contract < next.Contract:
 		return none, errNodeVersionTooOld
+	case a.Region != t.Settings.Region:
+		return none, errNodeRegionMismatch.With(a.Region, t.Settings.Region)
 	case namesake != nil && (namesake.ID == t.identity.ID || t.peer(namesake.ID).silence() < downTimeout):
 		return none, errNodeNameInUse.With(a.Name)
 	case namesake != nil:
@@ -141,6 +143,7 @@ func (t *term) admit(a joinRequest) (none struct{}, err error) {
 	case len(next.Members) >= maxMembers:
 		return none, errTooManyNodes.With(maxMembers)
 	}
+	next.Region = a.Region
 	next.Members = append(next.Members, member{ID: a.ID, Name: a.Name, Addr: a.Addr})
 	t.Log.Info("adding node", "node", a.Name, "address", a.Addr)
 	return none, t.change(a.ID, raft.Learner, next)

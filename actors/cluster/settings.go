@@ -39,6 +39,8 @@ type Settings struct {
 	// further behind fetches a snapshot of the whole store. The default of 256 MiB holds about 400,000
 	// messages, which take seconds to apply.
 	KeptLogBytes int64 `toml:"log_retention_bytes"`
+	// Region is the server's top-level region setting. All nodes must be in the same region.
+	Region string `toml:"-"`
 	// PurgeWait is how long PurgeLog waits for lagging peers. Zero means 10 seconds. Only tests set it.
 	PurgeWait time.Duration `toml:"-"`
 }

@@ -16,6 +16,7 @@ import (
 	"kith/actors/feature/consents"
 	"kith/actors/feature/contacts"
 	"kith/actors/feature/devices"
+	"kith/actors/feature/diagnostics"
 	"kith/actors/feature/dialogs"
 	"kith/actors/feature/directs"
 	"kith/actors/feature/discovery"
@@ -118,6 +119,7 @@ var All = []entity.Feature{
 	typing.Feature,
 	rooms.Feature,
 	translations.Feature,
+	diagnostics.Feature,
 	timers.Feature,
 	modes.Feature,
 	live.Feature,

@@ -287,14 +287,17 @@ func (x *ListConsentsResponse) GetConsents() []*ConsentItem {
 }
 
 type ConsentItem struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Purpose       string                 `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`  // A stable name, such as "contacts". Apps can use it to look up translations.
-	About         string                 `protobuf:"bytes,2,opt,name=about,proto3" json:"about,omitempty"`      // English text that completes the sentence "We use your data …".
-	Version       uint32                 `protobuf:"varint,3,opt,name=version,proto3" json:"version,omitempty"` // The version of the `about` text.
-	Given         bool                   `protobuf:"varint,4,opt,name=given,proto3" json:"given,omitempty"`     // True if the user has consented to the current version and the current data recipients.
-	At            int64                  `protobuf:"varint,5,opt,name=at,proto3" json:"at,omitempty"`           // When consent was last given or withdrawn, in Unix milliseconds. Zero means never.
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Purpose string                 `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`  // A stable name, such as "contacts". Apps can use it to look up translations.
+	About   string                 `protobuf:"bytes,2,opt,name=about,proto3" json:"about,omitempty"`      // English text that completes the sentence "We use your data …".
+	Version uint32                 `protobuf:"varint,3,opt,name=version,proto3" json:"version,omitempty"` // The version of the `about` text.
+	Given   bool                   `protobuf:"varint,4,opt,name=given,proto3" json:"given,omitempty"`     // True if the user has consented to the current version and the current data recipients.
+	At      int64                  `protobuf:"varint,5,opt,name=at,proto3" json:"at,omitempty"`           // When consent was last given or withdrawn, in Unix milliseconds. Zero means never.
+	// The purpose uses a service outside the server's region, so Give fails until the user has consented to
+	// "cross_border". Show the recipients from Processors.List when you ask for that.
+	NeedsCrossBorder bool `protobuf:"varint,6,opt,name=needs_cross_border,json=needsCrossBorder,proto3" json:"needs_cross_border,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *ConsentItem) Reset() {
@@ -360,6 +363,13 @@ func (x *ConsentItem) GetAt() int64 {
 		return x.At
 	}
 	return 0
+}
+
+func (x *ConsentItem) GetNeedsCrossBorder() bool {
+	if x != nil {
+		return x.NeedsCrossBorder
+	}
+	return false
 }
 
 type ConsentHistoryRequest struct {
@@ -480,7 +490,7 @@ type ConsentEntry struct {
 	Version       uint32                 `protobuf:"varint,2,opt,name=version,proto3" json:"version,omitempty"`
 	At            int64                  `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"`                            // Unix milliseconds.
 	DeviceId      string                 `protobuf:"bytes,4,opt,name=device_id,json=deviceId,proto3" json:"device_id,omitempty"` // Empty if a guardian withdrew the consent.
-	Recipients    []string               `protobuf:"bytes,5,rep,name=recipients,proto3" json:"recipients,omitempty"`             // Who received the data at the time. Set for assistants, translation and transcription.
+	Recipients    []string               `protobuf:"bytes,5,rep,name=recipients,proto3" json:"recipients,omitempty"`             // Who received the data at the time. Set for assistants, translation, transcription and cross_border.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -737,13 +747,14 @@ const file_actors_feature_consents_consents_proto_rawDesc = "" +
 	"\x17WithdrawConsentResponse\"\x15\n" +
 	"\x13ListConsentsRequest\"H\n" +
 	"\x14ListConsentsResponse\x120\n" +
-	"\bconsents\x18\x01 \x03(\v2\x14.kith.v1.ConsentItemR\bconsents\"}\n" +
+	"\bconsents\x18\x01 \x03(\v2\x14.kith.v1.ConsentItemR\bconsents\"\xab\x01\n" +
 	"\vConsentItem\x12\x18\n" +
 	"\apurpose\x18\x01 \x01(\tR\apurpose\x12\x14\n" +
 	"\x05about\x18\x02 \x01(\tR\x05about\x12\x18\n" +
 	"\aversion\x18\x03 \x01(\rR\aversion\x12\x14\n" +
 	"\x05given\x18\x04 \x01(\bR\x05given\x12\x0e\n" +
-	"\x02at\x18\x05 \x01(\x03R\x02at\"_\n" +
+	"\x02at\x18\x05 \x01(\x03R\x02at\x12,\n" +
+	"\x12needs_cross_border\x18\x06 \x01(\bR\x10needsCrossBorder\"_\n" +
 	"\x15ConsentHistoryRequest\x12\x18\n" +
 	"\apurpose\x18\x01 \x01(\tR\apurpose\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\x12\x14\n" +

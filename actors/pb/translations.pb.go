@@ -685,7 +685,8 @@ func (x *ListProcessorsRequest) GetLanguage() string {
 type ListProcessorsResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Processors    []*Processor           `protobuf:"bytes,1,rep,name=processors,proto3" json:"processors,omitempty"`
-	Path          string                 `protobuf:"bytes,2,opt,name=path,proto3" json:"path,omitempty"` // The URL path of a public page with the same list.
+	Path          string                 `protobuf:"bytes,2,opt,name=path,proto3" json:"path,omitempty"`     // The URL path of a public page with the same list.
+	Region        string                 `protobuf:"bytes,3,opt,name=region,proto3" json:"region,omitempty"` // Where the server stores data, if the operator has declared it.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -734,6 +735,13 @@ func (x *ListProcessorsResponse) GetPath() string {
 	return ""
 }
 
+func (x *ListProcessorsResponse) GetRegion() string {
+	if x != nil {
+		return x.Region
+	}
+	return ""
+}
+
 // A Processor is a third party that receives data for one purpose.
 type Processor struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
@@ -743,8 +751,10 @@ type Processor struct {
 	Purpose string                 `protobuf:"bytes,4,opt,name=purpose,proto3" json:"purpose,omitempty"` // A sentence that explains why and when it receives data.
 	// The data that the processor receives.
 	Fields        []*Processor_Field `protobuf:"bytes,5,rep,name=fields,proto3" json:"fields,omitempty"`
-	Privacy       string             `protobuf:"bytes,6,opt,name=privacy,proto3" json:"privacy,omitempty"` // The URL of its privacy policy, if the operator configured one.
-	Local         bool               `protobuf:"varint,7,opt,name=local,proto3" json:"local,omitempty"`    // Whether it runs on the same machine as this server.
+	Privacy       string             `protobuf:"bytes,6,opt,name=privacy,proto3" json:"privacy,omitempty"`                                  // The URL of its privacy policy, if the operator configured one.
+	Local         bool               `protobuf:"varint,7,opt,name=local,proto3" json:"local,omitempty"`                                     // Whether it runs on the same machine as this server.
+	Region        string             `protobuf:"bytes,8,opt,name=region,proto3" json:"region,omitempty"`                                    // Where it processes data, if the operator has declared it.
+	TransferBasis string             `protobuf:"bytes,9,opt,name=transfer_basis,json=transferBasis,proto3" json:"transfer_basis,omitempty"` // The legal basis for the transfer. Set only if it is outside the server's region.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -826,6 +836,20 @@ func (x *Processor) GetLocal() bool {
 		return x.Local
 	}
 	return false
+}
+
+func (x *Processor) GetRegion() string {
+	if x != nil {
+		return x.Region
+	}
+	return ""
+}
+
+func (x *Processor) GetTransferBasis() string {
+	if x != nil {
+		return x.TransferBasis
+	}
+	return ""
 }
 
 // TranslationQuota stores the state of a user's daily quota (see user.DailyQuota). The key is 0 for
@@ -970,12 +994,13 @@ const file_actors_feature_translations_translations_proto_rawDesc = "" +
 	"\x04back\x18\x03 \x01(\bR\x04back\"\x1a\n" +
 	"\x18SpendTranslationResponse\"3\n" +
 	"\x15ListProcessorsRequest\x12\x1a\n" +
-	"\blanguage\x18\x01 \x01(\tR\blanguage\"`\n" +
+	"\blanguage\x18\x01 \x01(\tR\blanguage\"x\n" +
 	"\x16ListProcessorsResponse\x122\n" +
 	"\n" +
 	"processors\x18\x01 \x03(\v2\x12.kith.v1.ProcessorR\n" +
 	"processors\x12\x12\n" +
-	"\x04path\x18\x02 \x01(\tR\x04path\"\xf4\x01\n" +
+	"\x04path\x18\x02 \x01(\tR\x04path\x12\x16\n" +
+	"\x06region\x18\x03 \x01(\tR\x06region\"\xb3\x02\n" +
 	"\tProcessor\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -983,7 +1008,9 @@ const file_actors_feature_translations_translations_proto_rawDesc = "" +
 	"\apurpose\x18\x04 \x01(\tR\apurpose\x120\n" +
 	"\x06fields\x18\x05 \x03(\v2\x18.kith.v1.Processor.FieldR\x06fields\x12\x18\n" +
 	"\aprivacy\x18\x06 \x01(\tR\aprivacy\x12\x14\n" +
-	"\x05local\x18\a \x01(\bR\x05local\x1a1\n" +
+	"\x05local\x18\a \x01(\bR\x05local\x12\x16\n" +
+	"\x06region\x18\b \x01(\tR\x06region\x12%\n" +
+	"\x0etransfer_basis\x18\t \x01(\tR\rtransferBasis\x1a1\n" +
 	"\x05Field\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05about\x18\x02 \x01(\tR\x05about\"\x83\x01\n" +

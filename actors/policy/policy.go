@@ -18,7 +18,6 @@ import (
 	"reflect"
 	"runtime"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -51,6 +50,10 @@ type Policy struct {
 	// Recipients maps a purpose's name to the parties that receive the data. Users see them before they
 	// consent.
 	Recipients map[string][]string
+	// Region is where the server stores data, or "" if the operator has not declared it.
+	Region string
+	// Transfers lists the tenant's data processors outside Region.
+	Transfers []Transfer
 	// Areas is the operator's *geo.Map, or nil for the built-in map. It is untyped so that importing the
 	// kernel does not require cgo.
 	Areas any
@@ -230,8 +233,8 @@ func (k *Key) IsDuration() bool {
 }
 
 func (k *Key) format(n int64) string {
-	if _, isCount := k.kind.(int); isCount {
-		return strconv.FormatInt(n, 10)
+	if !k.IsDuration() {
+		return fmt.Sprint(k.typed(n))
 	}
 	if time.Duration(n) == Unlimited {
 		return "unlimited"

@@ -26,13 +26,13 @@ var acceptTerms = policy.NewBool("accept_terms", false, policy.Setting[bool]{
 const maxConsentEntries = 1000
 
 // Consented reports whether the user currently consents to purpose p. Consent lapses if the purpose has a
-// new version or a recipient that was not disclosed to the user.
+// new version or a recipient that was not disclosed to the user, or if it lacks a required CrossBorder consent.
 //
-// It reads one row. Call it in every Step that stores or uses the data, including continuations, because
+// It is cheap. Call it in every Step that stores or uses the data, including continuations, because
 // consent can be withdrawn between Steps.
 func Consented(v entity.Viewer, p policy.Purpose) bool {
 	_, last := lastConsent(v, p.Name)
-	return last.GetGiven() && last.Version == p.Version &&
+	return last.GetGiven() && last.Version == p.Version && MayTransfer(v, p) &&
 		!slices.ContainsFunc(v.Policy().Recipients[p.Name], func(who string) bool { return !slices.Contains(last.Recipients, who) })
 }
 

@@ -34,6 +34,11 @@ type Config struct {
 	// for links and passkeys. Set it if the server is behind a proxy. Default: the TLS certificate's host
 	// name, or else the HTTP address.
 	PublicURL string `toml:"public_url"`
+	// Region is where this server stores data, as shown to users, such as "China" or "EU". If it is set, all
+	// cluster nodes, buckets and data processors must declare theirs (see /docs/regions). Default: none.
+	Region string `toml:"region"`
+	// Processors describes the data processors that all tenants share, such as buckets, keyed by processor ID.
+	Processors map[string]processors.Label `toml:"processors"`
 	// Listen configures the addresses that the server listens on.
 	Listen Listen `toml:"listen"`
 	// TLS configures certificates.
@@ -206,7 +211,7 @@ type Tenant struct {
 	Translator translate.Translator `toml:"translator"`
 	// Transcriber transcribes voice messages for users who opt in. Default: none.
 	Transcriber translate.Transcriber `toml:"transcriber"`
-	// Processors sets the name and privacy policy shown for each data processor, keyed by processor ID.
+	// Processors sets the name, privacy policy and region of each data processor, keyed by processor ID.
 	// The list of processors is derived from the other settings.
 	Processors map[string]processors.Label `toml:"processors"`
 	// Push configures push notification providers. Default: Web Push only, which needs no setup.

@@ -3,8 +3,8 @@ package config
 import (
 	"maps"
 	"slices"
-	"strings"
 
+	"kith/actors/user"
 	"kith/internal/legal/processors"
 )
 
@@ -16,7 +16,12 @@ const assistantPrefix = "assistant_"
 func (c Config) Parties(tenant string) (all []processors.Party) {
 	t := c.Tenants[tenant]
 	named := func(id string, use *processors.Use, address string, usual processors.Label) {
-		all = append(all, processors.Party{ID: id, Use: use, Address: address, Label: t.Processors[id].WithDefaults(usual)})
+		// The server's label wins, so that a tenant cannot declare another region for a shared processor.
+		p := processors.Party{ID: id, Use: use, Address: address, Label: c.Processors[id].WithDefaults(t.Processors[id]).WithDefaults(usual)}
+		if _, local := p.DisplayName(); local && p.Region == "" {
+			p.Region = c.Region
+		}
+		all = append(all, p)
 	}
 	add := func(id string, use *processors.Use, address string) {
 		if address != "" {
@@ -68,11 +73,11 @@ func (c Config) Parties(tenant string) (all []processors.Party) {
 func (c Config) recipientsOf(tenant string) map[string][]string {
 	all := map[string][]string{}
 	for _, p := range c.Parties(tenant) {
-		purpose := map[string]string{processors.TranslatorID: "translation", processors.TranscriberID: "transcription"}[p.ID]
-		if strings.HasPrefix(p.ID, assistantPrefix) {
-			purpose = "assistants"
+		if p.IsOutside(c.Region) {
+			all[user.CrossBorder.Name] = append(all[user.CrossBorder.Name], p.Use.Title()+": "+p.Identity()+", "+p.Region)
 		}
-		if purpose != "" && !slices.Contains(all[purpose], p.Identity()) {
+		// The push consent names no provider, because the device determines it.
+		if purpose := purposeOf(p); purpose != "" && purpose != "push" && !slices.Contains(all[purpose], p.Identity()) {
 			all[purpose] = append(all[purpose], p.Identity())
 		}
 	}

@@ -18,7 +18,7 @@ import (
 var storedSettings = []string{
 	"profile", "policy.*", "accounts", "audience", "run_by",
 	"keys.eddsa", "keys.es256", "keys.rs256", "keys.jwks",
-	"webhook.*", "review.rules.*",
+	"webhook.*", "review.rules.*", "processors.*",
 	"push.wait", "push.contact", "push.insecure_endpoints", "push.webhook.*", "push.fcm.key",
 	"push.apns.key", "push.apns.key_id", "push.apns.team_id", "push.apns.topic", "push.apns.sandbox",
 }

@@ -101,6 +101,7 @@ func (c Config) Validate() error {
 	}
 	c.checkTenants(&k)
 	c.checkAssistants(&k)
+	c.checkRegions(&k)
 	return errors.Join(k.errs...)
 }
 

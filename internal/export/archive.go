@@ -10,6 +10,8 @@
 //	files/received/4.ogg, …       accessible files received in direct conversations and groups
 //	manifest.json                 the size and checksum of every other file
 //
+// docs/export.schema.json describes the JSON files.
+//
 // An export is never stored on the server. It is generated page by page during the download.
 package export
 

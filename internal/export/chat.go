@@ -18,7 +18,8 @@ type chat struct {
 	ID       uint64 `json:"conversation_id"`
 	Title    string `json:"title"`
 	Messages int    `json:"messages"`
-	At       int64  `json:"at,omitempty"` // time of the last message, in Unix milliseconds
+	At       int64  `json:"at,omitempty"`        // time of the last message, in Unix milliseconds
+	OwnPosts int    `json:"own_posts,omitempty"` // tells an importer which conversations to read
 }
 
 // chat exports a conversation's messages and its rows about the user. It reads messages with the same
@@ -31,6 +32,10 @@ func (w *writer) chat(ref entity.Ref) error {
 	b := w.newPager(fmt.Sprintf("chats/%d/", ref.ID), c.Title)
 	b.data.ConversationID = ref.ID
 	if err := b.about(ref.ID); err != nil {
+		return err
+	}
+	hasPosts, err := w.hasPosts(ref.ID)
+	if err != nil {
 		return err
 	}
 	for after, more := uint64(0), true; more; {
@@ -55,6 +60,9 @@ func (w *writer) chat(ref entity.Ref) error {
 				return err
 			}
 			c.Messages, c.At = c.Messages+1, e.At
+			if e.By == w.Who.User && !sent.Revoked && sent.Forwarded == nil && (hasPosts || sent.Content.GetPost() != nil) {
+				c.OwnPosts++
+			}
 		}
 	}
 	if err := w.rows(b, ref); err != nil {
@@ -64,6 +72,15 @@ func (w *writer) chat(ref entity.Ref) error {
 		w.chats = append(w.chats, c)
 	}
 	return b.close()
+}
+
+// hasPosts reports whether a conversation is a tribe or page of which the user is a member.
+func (w *writer) hasPosts(id uint64) (yes bool, err error) {
+	err = w.Source(func(v *entity.View) {
+		kind := entity.AskOptional[*pb.StateResponse](v, &pb.StateRequest{ConversationId: id}).GetInfo().GetType()
+		yes = kind == pb.Conversation_TRIBE || kind == pb.Conversation_PAGE
+	})
+	return yes, err
 }
 
 // describe returns the name of a group, tribe or room, if the user can see it. For admins and owners it

@@ -37,7 +37,7 @@ const technical = "technical data"
 type inventoryItem struct{ retention, title, purpose string }
 
 // DataInventory returns a Markdown list of the personal data that the server stores and its purposes,
-// grouped by retention period. Missing translations fall back to English.
+// grouped by retention period and followed by the server's region. Missing translations fall back to English.
 func DataInventory(language string, pol *policy.Policy) string {
 	translate := Translator(language)
 	var out strings.Builder
@@ -55,7 +55,7 @@ func DataInventory(language string, pol *policy.Policy) string {
 		}
 		out.WriteString(translate(d.purpose))
 	}
-	return strings.TrimSpace(out.String())
+	return strings.TrimSpace(out.String()) + regionNotice(pol, translate)
 }
 
 // describe returns the item's translated retention heading, such as "For up to 30 days".

@@ -29,14 +29,14 @@ import (
 // is too far behind. Call it before New. It waits for other nodes until ctx is done.
 func Prepare(ctx context.Context, cfg config.Config, log *slog.Logger) error {
 	keepFilesPrivate()
-	return cluster.Prepare(ctx, cfg.Cluster, cfg.ClusterFolders(), log)
+	return cluster.Prepare(ctx, cfg.ClusterSettings(), cfg.ClusterFolders(), log)
 }
 
 // openCluster creates the cluster node that executes calls. It is inactive until openHost is called.
 func (n *Node) openCluster() error {
 	n.settingsHash = hashOfSettings(n.Config)
 	n.Host = cluster.New(cluster.Config{
-		Settings: n.Config.Cluster, Folders: n.Config.ClusterFolders(), DB: n.DB, Version: Version, Sessions: n.hub,
+		Settings: n.Config.ClusterSettings(), Folders: n.Config.ClusterFolders(), DB: n.DB, Version: Version, Sessions: n.hub,
 		OnLead: n.lead, OnStepDown: n.stepDown, Describe: n.about,
 		OnReconnect: func() {
 			n.fileSync.requested.Add(1)
@@ -68,7 +68,7 @@ func (n *Node) about() cluster.NodeInfo {
 }
 
 // hashOfSettings hashes the settings that must match on all nodes: those that affect commands or tokens,
-// the S3 buckets, the backup schedule, and whether webhooks, scanners and push are configured.
+// the region, the S3 buckets, the backup schedule, and whether webhooks, scanners and push are configured.
 func hashOfSettings(cfg config.Config) string {
 	flat, hash, keys := config.Flat(config.Config{Assistants: cfg.Assistants}), sha256.New(), policy.Keys()
 	for _, key := range slices.Sorted(maps.Keys(flat)) {
@@ -78,12 +78,12 @@ func hashOfSettings(cfg config.Config) string {
 	}
 	for _, name := range slices.Sorted(maps.Keys(cfg.Tenants)) {
 		t := cfg.Tenants[name] // Addresses and paths of endpoints may differ between machines.
-		fmt.Fprintln(hash, name, t.Profile, t.Accounts, t.Audience, t.Keys, t.Webhook.Set(), t.Scanner.URL != "", t.Push.Offer())
+		fmt.Fprintln(hash, name, t.Profile, t.Accounts, t.Audience, t.Keys, t.Webhook.Set(), t.Scanner.URL != "", t.Push.Offer(), cfg.Transfers(name))
 		for _, k := range keys {
 			fmt.Fprintln(hash, k.Value(&t.Policy))
 		}
 	}
-	fmt.Fprintln(hash, cfg.Files.S3.Bucket, cfg.Backup.Schedule, cfg.Backup.S3.Bucket, cfg.Backup.S3.Prefix)
+	fmt.Fprintln(hash, cfg.Region, cfg.Files.S3.Bucket, cfg.Backup.Schedule, cfg.Backup.S3.Bucket, cfg.Backup.S3.Prefix)
 	return fmt.Sprintf("%x", hash.Sum(nil)[:4])
 }
 

@@ -28,7 +28,7 @@ func (n *Node) openConsole(socket string) httpapi.Console {
 			Name: cmp.Or(n.Config.Cluster.Name, machine), Version: Version, Started: time.Now().UTC(), Profiles: policy.ProfileNames(), Socket: socket, Mailbox: n.Config.Mailbox != nil,
 		},
 		Host: n.Host, Admin: Operator{n}, Notices: n.Notices, Log: n.recentLog, Webhooks: n.Webhooks, Files: n.Files, Backups: n.backupStatus, Settings: n.settings, Mailbox: n.Config.Mailbox,
-		Monitor: monitor.Open(filepath.Join(n.Config.DataDir, datadir.FiguresFile), n.Metrics, n.Log, time.Now),
+		Monitor: monitor.Open(filepath.Join(n.Config.DataDir, datadir.FiguresFile), n.Metrics, n.Log, time.Now), Diagnostics: n.diagnostics.Totals,
 	}
 	handlers := n.Console.Handlers()
 	maps.Copy(handlers, Operator{n}.tenantHandlers())

@@ -37,6 +37,7 @@ import (
 	"kith/internal/outbound"
 	"kith/internal/service/assistants"
 	"kith/internal/service/console"
+	"kith/internal/service/diagnostics"
 	"kith/internal/service/files"
 	"kith/internal/service/push"
 	"kith/internal/service/signin"
@@ -92,6 +93,7 @@ type Node struct {
 	HTTP         *httpapi.Server
 	SignIn       *signin.Service
 	translations *translate.Service
+	diagnostics  *diagnostics.Service
 	Verifier     *auth.Verifier
 	certs        *certs.Source
 	requests     *ratelimit.Requests // per-user rate limits, shared by HTTP and WebSocket

@@ -12,7 +12,7 @@ import (
 // processorRegister returns a tenant's current register of data processors.
 func (n *Node) processorRegister(tenant entity.Tenant) processors.Register {
 	if t := n.Tenants.Get(tenant); t != nil {
-		return processors.Register{Tenant: t.Name, RunBy: settingsOf(t).RunBy, Parties: n.configOf(t).Parties(t.Name)}
+		return processors.Register{Tenant: t.Name, RunBy: settingsOf(t).RunBy, Region: n.Config.Region, Parties: n.configOf(t).Parties(t.Name)}
 	}
 	return processors.Register{}
 }

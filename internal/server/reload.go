@@ -205,10 +205,25 @@ func (n *Node) reloadSettings(t *tenancy.Tenant, read config.Tenant, geoIPs geoI
 	} else if n.notReloaded("failed to reload sign-in settings", "tenant", t.Name, "error", err); s.signIn != nil {
 		geoIP = s.signIn.GeoIP
 	}
-	if !reflect.DeepEqual(&next, s.Tenant) { // A copy takes several KiB per tenant.
+	if err := n.checkReloadedRegion(t, next); err != nil {
+		n.notReloaded("failed to reload data processors", "tenant", t.Name, "error", err)
+	} else if !reflect.DeepEqual(&next, s.Tenant) { // A copy takes several KiB per tenant.
 		s.Tenant = &next
 	}
 	n.setSignIn(t, geoIP)
+}
+
+// checkReloadedRegion checks a tenant's next settings against the region that the server started with.
+// Transfers cannot change, because the privacy text and the consents depend on them.
+func (n *Node) checkReloadedRegion(t *tenancy.Tenant, next config.Tenant) error {
+	cfg := n.Config.WithTenant(t.Name, next)
+	if err := cfg.CheckRegion(t.Name); err != nil {
+		return err
+	}
+	if !slices.Equal(cfg.Transfers(t.Name), t.Policy.Transfers) {
+		return errors.New("changing a processor outside the server's region requires a restart")
+	}
+	return nil
 }
 
 func (n *Node) reloadLog(cfg config.Config) {

@@ -78,6 +78,7 @@ func (n *Node) listServices(clockRight bool) []service {
 		{Mount: (&exports.Service{Exporter: Exporter{n}}).Mount},
 		{Mount: func(h *httpapi.Server) error { return h.Handle(processorsService{n}, "Processors") }},
 		{Mount: n.mountDocs},
+		n.diagnosticsService(),
 		n.certificateService(),
 		{Open: n.openClients},
 		{Open: n.openOperator, Start: n.listenOperator, Run: n.runMonitor, Stop: n.stopOperator, StopAt: stopOperator},

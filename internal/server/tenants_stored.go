@@ -157,6 +157,9 @@ func (n *Node) decodeTenant(row *pb.StoredTenant) (StoredTenant, error) {
 		return StoredTenant{}, fmt.Errorf("the master key was replaced, so these settings must be set again: %s", strings.Join(lost, ", "))
 	}
 	settings, keys, err := config.StoredTenant(row.Name, values)
+	if err == nil {
+		err = n.Config.WithTenant(row.Name, settings).CheckRegion(row.Name)
+	}
 	for i := range keys {
 		keys[i].MinIssued = time.UnixMilli(row.CreatedAt).Unix()
 	}

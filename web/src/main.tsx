@@ -8,6 +8,7 @@ import './accounts/state.ts';
 import { closeCode, connected } from './api/socket.ts';
 import { adoptSession, replacesSession, session, consumeSignInLink } from './api/session.ts';
 import { reminderDue } from './catchup/entry.ts';
+import { startDiagnostics } from './diagnostics/entry.ts';
 import { startEncryption } from './encryption/routing.ts';
 import { ignoreImeKeys } from './ui/ime.ts';
 import { handleShortcut } from './shortcuts.ts';
@@ -232,6 +233,7 @@ async function begin() {
   beginPresence();
   if (who) await startSync(who).then(startEncryption).then(startPush);
   render(<App />, document.getElementById('kith')!);
+  startDiagnostics();
   guardFirstClick(linked && (!signedIn || route.value.at !== 'chats'));
 }
 

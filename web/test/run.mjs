@@ -26,6 +26,7 @@ import './assistant.test.mjs';
 import './messaging.test.mjs';
 import './formatting.test.mjs';
 import './drafts.test.mjs';
+import './data.test.mjs';
 import './cards.test.mjs';
 import './chats.test.mjs';
 import './folders.test.mjs';

@@ -16,6 +16,7 @@ var Feature = entity.Feature{Name: "consents", Parts: []entity.Part{
 	entity.Command(withdraw),
 	entity.Query(list),
 	entity.Query(history),
+	entity.After(onConsentWithdrawn),
 }, SimHints: entity.SimHints{
 	Values: map[string][]string{"purpose": {"contacts"}, "version": {"1"}},
 }}
@@ -40,6 +41,8 @@ func give(tx *entity.Tx, req *pb.GiveConsentRequest) (*pb.GiveConsentResponse, e
 		return &pb.GiveConsentResponse{}, nil
 	case user.NeedsGuardian(tx) && !slices.Contains(guardian.GetPurposes(), p.Name):
 		return nil, errGuardianApprovalRequired
+	case !user.MayTransfer(tx, p):
+		return nil, errCrossBorderConsentRequired
 	}
 	if err := user.RecordConsent(tx, p.Name, p.Version, true); err != nil {
 		return nil, err
@@ -54,6 +57,22 @@ func withdraw(tx *entity.Tx, req *pb.WithdrawConsentRequest) (*pb.WithdrawConsen
 		return nil, err
 	}
 	return &pb.WithdrawConsentResponse{}, user.WithdrawConsent(tx, p)
+}
+
+// onConsentWithdrawn withdraws the consents that depend on the cross-border consent.
+func onConsentWithdrawn(tx *entity.Tx, e *pb.ConsentWithdrawn) error {
+	if e.Purpose != user.CrossBorder.Name {
+		return nil
+	}
+	for _, p := range policy.Purposes() {
+		if !user.NeedsCrossBorder(tx, p) {
+			continue
+		}
+		if err := user.WithdrawConsent(tx, p); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // find returns the named purpose, and checks that the caller owns this account.
@@ -76,6 +95,7 @@ func list(v *entity.View, _ *pb.ListConsentsRequest) (*pb.ListConsentsResponse, 
 		}
 		resp.Consents = append(resp.Consents, &pb.ConsentItem{
 			Purpose: p.Name, About: p.About, Version: p.Version, Given: user.Consented(v, p), At: user.LastConsent(v, p.Name).GetAt(),
+			NeedsCrossBorder: user.NeedsCrossBorder(v, p),
 		})
 	}
 	return resp, nil

@@ -203,7 +203,7 @@ func compose(v *entity.View, req *pb.ComposePushRequest) (*pb.ComposePushRespons
 	}
 	s, _ := settings.Get(v)
 	resp := &pb.ComposePushResponse{Notice: n, TokenTurn: d.token.Turn, Target: d.target()}
-	seen, address := loadViews(v, []*pb.PushNotice{n})[n.ConversationId], open(v, d.id, d.token.Sealed)
+	seen, address := loadViews(v, []*pb.PushNotice{n})[n.ConversationId], d.address(v)
 	out := &pb.PushNotification{Tag: tag(n), ConversationId: n.ConversationId, Post: postOf(n)}
 	switch todo := decide(v, d, n, seen); {
 	case address == nil || todo.show == nil && !todo.retract:
@@ -238,7 +238,7 @@ func compose(v *entity.View, req *pb.ComposePushRequest) (*pb.ComposePushRespons
 func composeForMailbox(v *entity.View, d device) *pb.ComposePushResponse {
 	s, _ := settings.Get(v)
 	active, _ := foreground.Get(v)
-	address := open(v, d.id, d.token.Sealed)
+	address := d.address(v)
 	if address == nil || silenced(v, 0) || inForeground(v) && active.Device == d.id || len(user.Requirements(v)) > 0 {
 		return &pb.ComposePushResponse{}
 	}

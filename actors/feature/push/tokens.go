@@ -143,6 +143,15 @@ func seal(v entity.Viewer, device string, a *pb.PushAddress) []byte {
 	return box.Seal(slices.Clone(nonce), nonce, plain, nil)
 }
 
+// address returns the device's push address, or nil if it cannot be used. A token may have been registered
+// before its provider needed the cross-border consent.
+func (d device) address(v entity.Viewer) *pb.PushAddress {
+	if !user.MayTransfer(v, purpose) {
+		return nil
+	}
+	return open(v, d.id, d.token.Sealed)
+}
+
 // open decrypts the output of seal. It returns nil if the data is corrupt.
 func open(v entity.Viewer, device string, sealed []byte) *pb.PushAddress {
 	box, address := cipherFor(v, device), &pb.PushAddress{}

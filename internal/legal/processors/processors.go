@@ -52,6 +52,9 @@ func declare(title, purpose string, keys ...key) *Use {
 	return u
 }
 
+// Title returns the English name of the service, such as "Translation".
+func (u *Use) Title() string { return u.title }
+
 // Admit returns an error if data contains a field that u does not declare. data must be a struct, a
 // pointer to a struct, a map with string keys or a slice of names. Struct fields are matched by JSON name
 // and are checked even when empty, so any test that sends the struct catches an undeclared field.
@@ -104,6 +107,12 @@ type Label struct {
 	Privacy string `toml:"privacy"`
 	// Elsewhere marks a loopback address as a proxy or tunnel to an external service. Default: false.
 	Elsewhere bool `toml:"elsewhere"`
+	// Region is where the processor handles data. Default: the server's region for a service on this
+	// machine, and otherwise none.
+	Region string `toml:"region"`
+	// TransferBasis is the legal basis for sending data out of the server's region, as shown to users, such
+	// as "Standard contractual clauses". Default: none.
+	TransferBasis string `toml:"transfer_basis"`
 }
 
 // These limits keep a name to one line and a URL to a length that browsers accept.
@@ -115,6 +124,11 @@ func (l Label) Validate() error {
 	if len(l.Name) > maxNameBytes {
 		errs = append(errs, fmt.Errorf("name is %d bytes long; the limit is %d", len(l.Name), maxNameBytes))
 	}
+	for _, s := range []struct{ key, value string }{{"region", l.Region}, {"transfer_basis", l.TransferBasis}} {
+		if len(s.value) > maxNameBytes || s.value != strings.Join(strings.Fields(s.value), " ") {
+			errs = append(errs, fmt.Errorf("%s must be one line of at most %d bytes, without extra spaces", s.key, maxNameBytes))
+		}
+	}
 	if u, err := url.Parse(l.Privacy); l.Privacy != "" && (err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Host == "" || u.User != nil || len(l.Privacy) > maxLinkBytes) {
 		errs = append(errs, errors.New("privacy must be an HTTP or HTTPS URL, such as https://example.com/privacy"))
 	}
@@ -123,7 +137,15 @@ func (l Label) Validate() error {
 
 // WithDefaults returns l with its unset fields filled in from usual.
 func (l Label) WithDefaults(usual Label) Label {
-	return Label{cmp.Or(l.Name, usual.Name), cmp.Or(l.Privacy, usual.Privacy), l.Elsewhere || usual.Elsewhere}
+	return Label{
+		Name: cmp.Or(l.Name, usual.Name), Privacy: cmp.Or(l.Privacy, usual.Privacy), Elsewhere: l.Elsewhere || usual.Elsewhere,
+		Region: cmp.Or(l.Region, usual.Region), TransferBasis: cmp.Or(l.TransferBasis, usual.TransferBasis),
+	}
+}
+
+// IsOutside reports whether the server has a region and the processor is not in it.
+func (l Label) IsOutside(serverRegion string) bool {
+	return serverRegion != "" && l.Region != serverRegion
 }
 
 // A Party is a service that receives data for one Use.
@@ -168,7 +190,7 @@ func (p Party) Describe(say func(string) string) *pb.Processor {
 	name, local := p.DisplayName()
 	shown := &pb.Processor{
 		Id: p.ID, Name: say(name), Title: say(p.Use.title), Purpose: say(p.Use.purpose),
-		Privacy: p.Privacy, Local: local,
+		Privacy: p.Privacy, Local: local, Region: p.Region,
 	}
 	if p.Called != "" {
 		shown.Title += " · " + p.Called

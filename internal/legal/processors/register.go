@@ -11,6 +11,7 @@ import (
 type Register struct {
 	Tenant  string
 	RunBy   string // the operator's name
+	Region  string // the server's region, if declared
 	Parties []Party
 }
 
@@ -23,9 +24,13 @@ func (r Register) List(language string) *pb.ListProcessorsResponse {
 	if say == nil {
 		say = func(english string) string { return english }
 	}
-	list := &pb.ListProcessorsResponse{Path: Path + "?tenant=" + url.QueryEscape(r.Tenant)}
+	list := &pb.ListProcessorsResponse{Path: Path + "?tenant=" + url.QueryEscape(r.Tenant), Region: r.Region}
 	for _, p := range r.Parties {
-		list.Processors = append(list.Processors, p.Describe(say))
+		shown := p.Describe(say)
+		if p.IsOutside(r.Region) {
+			shown.TransferBasis = p.TransferBasis
+		}
+		list.Processors = append(list.Processors, shown)
 	}
 	return list
 }

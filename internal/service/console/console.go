@@ -55,6 +55,8 @@ type Console struct {
 	Settings func() []Setting
 	Mailbox  *signin.Mailbox // may be nil
 
+	Diagnostics DiagnosticTotals
+
 	recent  recentInspections
 	stats   tableStats
 	notices tenancy.Summary[[]monitor.Notice]
@@ -87,6 +89,7 @@ func (c *Console) Handlers() map[string]httpapi.ConsoleHandler {
 		"storage/budgets":      httpapi.JSONHandler(c.budgets),
 		"storage":              httpapi.JSONHandler(c.storage),
 		"backups":              httpapi.JSONHandler(c.backups),
+		"diagnostics":          httpapi.JSONHandler(c.diagnostics),
 		"log":                  listOf("lines", c.Log.Lines),
 		"configuration":        listOf("settings", c.Settings),
 		"mailbox":              listOf("codes", c.Mailbox.Codes),

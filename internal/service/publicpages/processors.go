@@ -19,10 +19,10 @@ func Processors(language *Language, runBy string, list *pb.ListProcessorsRespons
 	type other struct{ Code, Name, Path string }
 	p := struct {
 		*Language
-		Style, RunBy string
-		Processors   []*pb.Processor
-		Others       []other
-	}{language, StylePath, runBy, list.Processors, nil}
+		Style, RunBy, Region string
+		Processors           []*pb.Processor
+		Others               []other
+	}{language, StylePath, runBy, list.Region, list.Processors, nil}
 	for _, l := range Languages {
 		p.Others = append(p.Others, other{l.Code, l.name, list.Path + "&language=" + l.Code})
 	}

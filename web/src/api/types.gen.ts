@@ -451,6 +451,11 @@ export interface Methods {
    */
   'Devices.Requirements': [RequirementsRequest, RequirementsResponse];
   /**
+   * Report adds counts to today's totals. Reports are best effort, so do not retry them. It fails with
+   * `diagnostics_consent_required` without the "diagnostics" consent.
+   */
+  'Diagnostics.Report': [ReportDiagnosticsRequest, ReportDiagnosticsResponse];
+  /**
    * Set assigns or removes a user's mark. Only the operator can call it, with `kith mark` or a server key
    * that may moderate.
    */
@@ -4907,6 +4912,11 @@ export interface ConsentItem {
   given?: boolean;
   /** When consent was last given or withdrawn, in Unix milliseconds. Zero means never. */
   at?: number;
+  /**
+   * The purpose uses a service outside the server's region, so Give fails until the user has consented to
+   * "cross_border". Show the recipients from Processors.List when you ask for that.
+   */
+  needs_cross_border?: boolean;
 }
 
 export interface ConsentHistoryRequest {
@@ -4932,7 +4942,7 @@ export interface ConsentEntry {
   at?: number;
   /** Empty if a guardian withdrew the consent. */
   device_id?: string;
-  /** Who received the data at the time. Set for assistants, translation and transcription. */
+  /** Who received the data at the time. Set for assistants, translation, transcription and cross_border. */
   recipients?: string[];
 }
 
@@ -5270,6 +5280,58 @@ export interface DeviceSignedOut {
  * then closes all their connections. See Devices.Requirements.
  */
 export type UserRestricted = Record<string, never>;
+
+export type DiagnosticCountPlatform =
+  | 'PLATFORM_UNSPECIFIED'
+  | 'WEB'
+  | 'ANDROID'
+  | 'IOS'
+  | 'DESKTOP';
+
+export type DiagnosticCountMetric =
+  | 'METRIC_UNSPECIFIED'
+  | 'APP_START'
+  /** The first screen took more than 3 seconds to appear. Also count APP_START. */
+  | 'SLOW_START'
+  | 'SCREEN_VIEW'
+  /** An uncaught type error or null reference. */
+  | 'CRASH_TYPE'
+  /** An uncaught range error or stack overflow. */
+  | 'CRASH_RANGE'
+  /** The app ran out of memory or storage. */
+  | 'CRASH_STORAGE'
+  | 'CRASH_OTHER';
+
+export type DiagnosticCountScreen =
+  /** Any other screen. */
+  | 'SCREEN_UNSPECIFIED'
+  | 'CHAT_LIST'
+  | 'CHAT'
+  | 'TRIBES'
+  | 'PEOPLE'
+  | 'ASSISTANT'
+  | 'NEARBY'
+  | 'SETTINGS';
+
+/** A DiagnosticCount is the number of times that something happened on one screen of one app version. */
+export interface DiagnosticCount {
+  /** Required. */
+  platform?: DiagnosticCountPlatform;
+  /** Up to three numbers, such as "2.14.0". Optional. */
+  app_version?: string;
+  /** Required. */
+  metric?: DiagnosticCountMetric;
+  screen?: DiagnosticCountScreen;
+  /** In a report, from 1 to 100. */
+  count?: number;
+}
+
+export interface ReportDiagnosticsRequest {
+  /** At most 64. */
+  counts?: DiagnosticCount[];
+}
+
+export type ReportDiagnosticsResponse = Record<string, never>;
 
 export type Mark =
   /** No mark. */
@@ -10674,6 +10736,8 @@ export interface ListProcessorsResponse {
   processors?: Processor[];
   /** The URL path of a public page with the same list. */
   path?: string;
+  /** Where the server stores data, if the operator has declared it. */
+  region?: string;
 }
 
 export interface ProcessorField {
@@ -10699,6 +10763,10 @@ export interface Processor {
   privacy?: string;
   /** Whether it runs on the same machine as this server. */
   local?: boolean;
+  /** Where it processes data, if the operator has declared it. */
+  region?: string;
+  /** The legal basis for the transfer. Set only if it is outside the server's region. */
+  transfer_basis?: string;
 }
 
 /** CreateTribeRequest requires a `request_id`, from which the tribe's ID is derived. */

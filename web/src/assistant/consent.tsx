@@ -9,6 +9,7 @@ import { hostOf } from '../messages/spans.ts';
 import { randomId } from '../api/session.ts';
 import { t } from '../i18n/index.ts';
 import { assistants, catalog, purpose } from './catalog.ts';
+import { confirmTransfer } from '../legal/cross-border.ts';
 import { strings } from './strings.ts';
 
 /** askConsent opens the consent form, and calls `then` if the user agrees. */
@@ -38,13 +39,12 @@ export function Consent({ done, cancel }: { done?: () => void; cancel?: () => vo
     busy.value = true;
     try {
       const { consents } = await call('Consents.List', {});
-      await call('Consents.Give', {
-        request_id: randomId(),
-        purpose,
-        version: consents?.find((c) => c.purpose === purpose)?.version,
-      });
-      catalog.refresh();
-      done?.();
+      const consent = consents?.find((c) => c.purpose === purpose);
+      if (await confirmTransfer(consent)) {
+        await call('Consents.Give', { request_id: randomId(), purpose, version: consent?.version });
+        catalog.refresh();
+        done?.();
+      }
     } catch (no) {
       refused.value = (no as ApiError).message;
     }

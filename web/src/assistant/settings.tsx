@@ -5,7 +5,7 @@ import type { GeneratedEnding, UseItem } from '../api/types.gen.ts';
 import { usePages } from '../groups/pagination.ts';
 import { Rows, Switch } from '../ui/rows.tsx';
 import { Skeleton } from '../ui/skeleton.tsx';
-import { consents } from '../legal/consents.tsx';
+import { consents } from '../legal/consent-state.ts';
 import { nameOf, person } from '../store/state.ts';
 import { formatList, formatDateTime, t } from '../i18n/all.ts';
 import { askConsent } from './consent.tsx';

@@ -11,6 +11,7 @@ import { signIn, signOut, signInError, tenant, useQuery } from './api.ts';
 import { Cluster } from './cluster.tsx';
 import { Conversation, Conversations, Live } from './conversations.tsx';
 import { DeadLetters, Mailbox, Webhooks } from './deliveries.tsx';
+import { Diagnostics } from './diagnostics.tsx';
 import { formatDuration, report, type Report } from './metrics.ts';
 import { Overview, span } from './overview.tsx';
 import { Overlays, confirmation } from './components.tsx';
@@ -38,6 +39,7 @@ const places: NavItem[] = [
   { path: 'live', name: 'Live events', icon: 'clock', All: Live },
   { path: 'deadletters', name: 'Dead letters', icon: 'letter', All: DeadLetters },
   { path: 'webhooks', name: 'Webhooks', icon: 'hook', All: Webhooks },
+  { path: 'diagnostics', name: 'Crashes and usage', icon: 'warn', All: Diagnostics },
   { path: 'mailbox', name: 'Mailbox', icon: 'at', All: Mailbox },
   { path: 'tenants', name: 'Tenants', icon: 'tribes', All: Tenants, One: Tenant, under: 'System' },
   { path: 'storage', name: 'Storage', icon: 'store', All: Storage },

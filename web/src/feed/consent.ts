@@ -1,7 +1,7 @@
 // The discovery consents that adults can give: listing their page in search, receiving recommendations,
 // and basing them on their viewing history.
 
-import { consents } from '../legal/consents.tsx';
+import { consents } from '../legal/consent-state.ts';
 
 /** The consent version that the on-screen text describes. */
 const version = 1;

@@ -158,7 +158,7 @@ const change = (s: OutboxItem, i: number, how: Partial<PendingFile>) =>
  * transfer resumes an upload from the server's offset. The tus `endpoint` option is omitted, because with
  * it the client would start over after any rejection, even an expired token.
  */
-function transfer(ref: string, blob: Blob, signal: AbortSignal, moved: ProgressCallback): Promise<void> {
+export function transfer(ref: string, blob: Blob, signal: AbortSignal, moved: ProgressCallback): Promise<void> {
   const ended = new AbortController();
   let timer = 0;
   return new Promise<void>((resolve, reject) => {

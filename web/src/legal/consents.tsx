@@ -9,23 +9,11 @@ import { RowLabel, Rows, Switch } from '../ui/rows.tsx';
 import { openSheet, Sheet } from '../ui/sheet.tsx';
 import { encountersPurpose, nearbyEnabled, purpose as nearby } from '../nearby/state.ts';
 import { isMinor } from '../people/report-age.tsx';
-import { fetchAllPages, userResource, type Action } from '../store/resource.ts';
+import { fetchAllPages } from '../store/resource.ts';
 import { formatDateTime } from '../i18n/all.ts';
+import { consents } from './consent-state.ts';
+import { askCrossBorder, confirmTransfer, crossBorderPurpose } from './cross-border.ts';
 import { strings } from './strings.ts';
-
-/** applyAction optimistically applies a pending action to the consents. */
-function applyAction(there: readonly ConsentItem[], { method, request }: Action): readonly ConsentItem[] {
-  if (method !== 'Consents.Give' && method !== 'Consents.Withdraw') return there;
-  return there.map((c) => (c.purpose === request.purpose ? { ...c, given: method === 'Consents.Give' } : c));
-}
-
-export const consents = userResource<readonly ConsentItem[]>({
-  key: 'consents',
-  first: [],
-  after: applyAction,
-  events: ['ConsentGiven', 'ConsentWithdrawn'],
-  ask: async (call) => (await call('Consents.List', {})).consents ?? [],
-});
 
 /**
  * wordsOf returns a purpose's localized name and description. Custom purposes fall back to the server's
@@ -61,15 +49,20 @@ export const WardPurposes = ({ chosen, set }: { chosen: readonly string[]; set: 
   </>
 );
 
+async function setConsent(consent: ConsentItem, on: boolean) {
+  const { purpose, version } = consent;
+  if (!on) return consents.does('Consents.Withdraw', { purpose });
+  if (purpose === crossBorderPurpose) await askCrossBorder();
+  else if (await confirmTransfer(consent)) return consents.does('Consents.Give', { purpose, version });
+  return consents.refresh(); // This resets the switch if the user declined.
+}
+
 export function Consents() {
   const asked = consents.value.filter(
     (c) => !forAdults(c) || (ofNearby(c) ? nearbyEnabled.value : !isMinor()) || c.given,
   ); // Always list active consents, so that they can be withdrawn.
   if (!asked.length) return null;
-  const set = ({ purpose = '', version }: ConsentItem, on: boolean) =>
-    void (
-      on ? consents.does('Consents.Give', { purpose, version }) : consents.does('Consents.Withdraw', { purpose })
-    ).catch(() => {}); // The outbox reports the error.
+  const set = (consent: ConsentItem, on: boolean) => void setConsent(consent, on).catch(() => {}); // The outbox reports the error.
   return (
     <>
       <h2>{strings.yourConsent}</h2>

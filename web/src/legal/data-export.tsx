@@ -6,6 +6,7 @@ import type { GetExportResponse, ExportTimes } from '../api/types.gen.ts';
 import { httpCall } from '../api/http.ts';
 import { connected, toApiError } from '../api/socket.ts';
 import { randomId, session } from '../api/session.ts';
+import { openFilePicker } from '../files/picker.ts';
 import { Icon } from '../ui/icons.tsx';
 import { closeSheet, confirm, openSheet, Sheet } from '../ui/sheet.tsx';
 import { dismissExportWarning, exportState } from '../profiles/export-state.ts';
@@ -88,6 +89,7 @@ export const DataExport = () => (
   <Card
     now={exportState.value}
     online={connected.value}
+    canImport
     refresh={exportState.refresh}
     does={(method) => void exportState.does(method, {}).then(exportState.refresh, () => {})}
     fails={(why) => {
@@ -118,15 +120,19 @@ export function DataExportOverHttp({ fails }: Pick<Props, 'fails'>) {
   );
 }
 
+const pickExport = () =>
+  openFilePicker('.zip', false, async ([file]) => (await import('../import/sheet.tsx')).openImport(file!));
+
 interface Props {
   now: GetExportResponse;
   online: boolean;
+  canImport?: boolean;
   refresh(): void;
   does(method: 'Accounts.Export' | 'Accounts.StopExport'): void;
   fails(why: string): void;
 }
 
-function Card({ now: { times, next_allowed_at: again }, online, refresh, does, fails }: Props) {
+function Card({ now: { times, next_allowed_at: again }, online, canImport, refresh, does, fails }: Props) {
   const arrived = useSignal(-1);
   const ready = times && times.from! <= Date.now();
   const wait = times && !ready ? times.from! - Date.now() : 0;
@@ -176,6 +182,11 @@ function Card({ now: { times, next_allowed_at: again }, online, refresh, does, f
         {times && arrived.value < 0 && (
           <button class="button little" onClick={() => does('Accounts.StopExport')}>
             {strings.stopCopy}
+          </button>
+        )}
+        {canImport && (
+          <button class="button little" disabled={!online} onClick={pickExport}>
+            {strings.importData}
           </button>
         )}
         <button

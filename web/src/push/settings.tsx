@@ -5,7 +5,7 @@ import { connected, ApiError } from '../api/socket.ts';
 import type { ConversationType, PersonNoticeKind, PushSettings, PushSettingsPreview } from '../api/types.gen.ts';
 import { Icon, Logo } from '../ui/icons.tsx';
 import { Select, Radio, Rows, Switch } from '../ui/rows.tsx';
-import { consents } from '../legal/consents.tsx';
+import { consents } from '../legal/consent-state.ts';
 import { enqueue } from '../store/outbox.ts';
 import { formatTime, t } from '../i18n/all.ts';
 import {
@@ -21,6 +21,7 @@ import {
   unsubscribe,
 } from './device.ts';
 import { setPushEnabled, pushEnabled } from './entry.ts';
+import { confirmTransfer } from '../legal/cross-border.ts';
 import { strings } from './strings.ts';
 
 export function Notifications() {
@@ -112,6 +113,7 @@ function BrowserSwitch() {
 
 async function turnOn(version?: number, consented?: boolean) {
   if (!(await requestPermission())) return;
+  if (!(await confirmTransfer(consents.value.find((c) => c.purpose === purpose)))) return;
   if (!consented) await consents.does('Consents.Give', { purpose, version });
   await register();
   changePushSettings({});

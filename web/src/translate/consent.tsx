@@ -4,6 +4,7 @@
 import { useSignal } from '@preact/signals';
 import { call, type ApiError } from '../api/socket.ts';
 import type { ConsentItem, Processor } from '../api/types.gen.ts';
+import { confirmTransfer } from '../legal/cross-border.ts';
 import { Icon } from '../ui/icons.tsx';
 import { Select } from '../ui/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
@@ -34,7 +35,8 @@ export async function toggle(what: string, voice?: boolean, choose?: boolean) {
     const who = voice ? transcriber : translator;
     if (!consent || !who || (!voice && !languages.length)) lastError.value = strings.notNow;
     else if (consent.given && !choose && (voice || languages.includes(targetLanguage.value))) show();
-    else openSheet(() => <ConsentSheet consent={consent} who={who} languages={voice ? [] : languages} then={show} />);
+    else if (await confirmTransfer(consent))
+      openSheet(() => <ConsentSheet consent={consent} who={who} languages={voice ? [] : languages} then={show} />);
   } catch (no) {
     lastError.value = errorMessage(no);
   }

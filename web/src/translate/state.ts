@@ -1,24 +1,18 @@
 // Tracks which chats and messages to translate or transcribe. This is the only translation module in the
 // initial bundle.
 
-import { signal } from '@preact/signals';
+import { computed, signal } from '@preact/signals';
 import type { Dialog } from '../store/dialog.ts';
 import { isEncrypted } from '../store/encrypted.ts';
 import { load } from '../store/persist.ts';
 import type { Message } from '../store/log.ts';
-import { userResource } from '../store/resource.ts';
+import { consents } from '../legal/consent-state.ts';
 
 /**
  * purposes lists the server's consent purposes. It includes "translation" and "transcription" only if
  * those features are available.
  */
-export const purposes = userResource<readonly (string | undefined)[]>({
-  key: 'purposes',
-  first: [],
-  events: [],
-  after: (there) => there,
-  ask: async (from) => (await from('Consents.List', {})).consents?.map((c) => c.purpose) ?? [],
-});
+export const purposes = computed(() => consents.value.map((c) => c.purpose));
 
 /**
  * requested contains "<conversation>/<seq>" for single messages, "<conversation>/<seq>/audio" for

@@ -49,10 +49,31 @@ export const en = {
   withdrawn: 'Withdrawn',
   withdrawnByGuardian: 'Withdrawn by your guardian',
   neverAgreed: 'You haven’t agreed to anything yet.',
+  importData: 'Import data',
+  crossBorder: {
+    title: 'Allow cross-border transfers?',
+    intro: (region: string) =>
+      `Your data is stored in this region: ${region}. Some features send data to these services outside it.`,
+    optional:
+      'A service gets data only when you also turn on its feature. You can keep chatting without this, and withdraw your consent in Settings.',
+    data: (data: string) => `Data shared: ${data}`,
+    basis: (basis: string) => `Legal basis: ${basis}`,
+    privacy: 'Privacy policy',
+    allow: 'Allow',
+    decline: 'Don’t allow',
+  },
   wardPurposes: {
     assistants: {
       name: 'Assistants',
       says: 'Your child can choose to send questions and shared data to an AI model.',
+    },
+    cross_border: {
+      name: 'Cross-border transfers',
+      says: 'Your child can choose features that send data outside this server’s region.',
+    },
+    diagnostics: {
+      name: 'Crash and usage reports',
+      says: 'Your child can choose to send counts of app errors and screen views.',
     },
     contacts: { name: 'Phone contacts', says: 'Your child can choose to upload contacts to find people they know.' },
     push: {
@@ -72,6 +93,14 @@ export const en = {
     assistants: {
       name: 'Assistants',
       says: 'Sends your questions and the data you share to the AI provider shown in “Ask”. Required to use assistants.',
+    },
+    cross_border: {
+      name: 'Cross-border transfers',
+      says: 'Lets features use services outside this server’s region. Turning this off also turns off those features.',
+    },
+    diagnostics: {
+      name: 'Crash and usage reports',
+      says: 'Sends counts of app starts, errors and screen views to this server. Only totals are stored, without your name or messages.',
     },
     improve_assistants: {
       name: 'Help improve assistants',

@@ -49,8 +49,21 @@ export const zh: Strings = {
   withdrawn: '已撤回',
   withdrawnByGuardian: '已由你的监护人撤回',
   neverAgreed: '暂无授权记录。',
+  importData: '导入数据',
+  crossBorder: {
+    title: '允许跨境传输？',
+    intro: (region) => `你的数据存储于：${region}。部分功能会将数据发送给该地区以外的以下服务。`,
+    optional: '只有在你开启相应功能后，服务才会收到数据。不同意也可以继续聊天，你可以随时在设置中撤回同意。',
+    data: (data) => `共享的数据：${data}`,
+    basis: (basis) => `法律依据：${basis}`,
+    privacy: '隐私政策',
+    allow: '允许',
+    decline: '不允许',
+  },
   wardPurposes: {
     assistants: { name: '助手', says: '孩子可选择将问题和授权的内容发送给 AI 模型。' },
+    cross_border: { name: '跨境传输', says: '孩子可选择使用会将数据传出服务器所在地区的功能。' },
+    diagnostics: { name: '崩溃和使用情况报告', says: '孩子可选择发送应用错误和页面浏览的次数。' },
     contacts: { name: '手机通讯录', says: '孩子可选择上传通讯录来查找认识的人。' },
     push: { name: '通知', says: '孩子可选择通过设备厂商的推送服务接收通知。' },
     translation: { name: '翻译', says: '孩子可选择将消息发送给翻译服务。' },
@@ -60,6 +73,11 @@ export const zh: Strings = {
     assistants: {
       name: '助手',
       says: '将你的问题和授权的内容发送给“提问”页面所示的 AI 服务商。关闭后无法使用助手。',
+    },
+    cross_border: { name: '跨境传输', says: '允许功能使用服务器所在地区以外的服务。关闭后，这些功能也会关闭。' },
+    diagnostics: {
+      name: '崩溃和使用情况报告',
+      says: '向本服务器发送启动、错误和页面浏览的次数。仅保存汇总数据，不含你的姓名或消息。',
     },
     improve_assistants: {
       name: '帮助改进助手',

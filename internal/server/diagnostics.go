@@ -1,0 +1,17 @@
+package server
+
+import (
+	"context"
+
+	"kith/gateway/httpapi"
+	"kith/internal/service/diagnostics"
+)
+
+func (n *Node) diagnosticsService() service {
+	return service{
+		Open:  func() error { n.diagnostics = diagnostics.New(n.registry, n.Host, n.Log); return nil },
+		Mount: func(h *httpapi.Server) error { return h.Handle(n.diagnostics, "Diagnostics") },
+		Run:   func() { n.diagnostics.Run(n.Draining) },
+		Stop:  func(ctx context.Context) error { n.diagnostics.Flush(ctx); return nil },
+	}
+}
