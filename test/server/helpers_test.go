@@ -228,7 +228,13 @@ func (p httpClient) request(verb, path string, body []byte, fields ...string) se
 
 func (p httpClient) call(method, format string, args ...any) servertest.Response {
 	p.t.Helper()
-	return p.request("POST", "/v1/"+method, fmt.Appendf(nil, format, args...), "Content-Type", "application/json").Want(p.t, 200, "")
+	return p.tryCall(method, format, args...).Want(p.t, 200, "")
+}
+
+// tryCall is like call, but accepts any status.
+func (p httpClient) tryCall(method, format string, args ...any) servertest.Response {
+	p.t.Helper()
+	return p.request("POST", "/v1/"+method, fmt.Appendf(nil, format, args...), "Content-Type", "application/json")
 }
 
 func (s *testServer) callWithToken(t *testing.T, token, method, request string) error {

@@ -35,11 +35,11 @@ func TestRegion_TransferNeedsConsent(t *testing.T) {
 	chat := s.OpenDirect(t)
 	seq := s.SendText(t, "ann", chat, "hello")
 	give := func(purpose string) servertest.Response {
-		return ann.call("Consents.Give", `{"purpose":%q,"version":1}`, purpose)
+		return ann.tryCall("Consents.Give", `{"purpose":%q,"version":1}`, purpose)
 	}
 	wantTransfer := func(when string, want bool) {
 		t.Helper()
-		got := ann.call("Translations.Translate", `{"conversation_id":%s,"seq":%d,"language":"ru"}`, chat, seq)
+		got := ann.tryCall("Translations.Translate", `{"conversation_id":%s,"seq":%d,"language":"ru"}`, chat, seq)
 		if sent := requests.Swap(0) > 0; sent != want || !want && !strings.Contains(got.Text, "translation_consent_required") {
 			t.Errorf("%s: text sent = %v, want %v; reply: %s", when, sent, want, got.Text)
 		}
@@ -60,7 +60,7 @@ func TestRegion_TransferNeedsConsent(t *testing.T) {
 	give("cross_border").Want(t, 200, "")
 	wantTransfer("with renewed consent", true)
 
-	ann.call("Consents.Withdraw", `{"purpose":"cross_border"}`).Want(t, 200, "")
+	ann.call("Consents.Withdraw", `{"purpose":"cross_border"}`)
 	give("cross_border").Want(t, 200, "")
 	wantTransfer("after a withdrawal, which includes translation", false)
 }
