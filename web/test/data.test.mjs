@@ -65,6 +65,7 @@ browserTest('data: an export matches its schema, and importing it twice duplicat
   for (const summary of ['Imported: 4', 'Already in your account: 4']) {
     await choose(zip);
     await sheet.getByText('4 found').waitFor();
+    await sheet.getByText('Last seen: Nobody').waitFor();
     await fixture.screenshot(ann, 'import-preview');
     await press(sheet, 'Import');
     await sheet.getByText(summary).waitFor();

@@ -87,7 +87,7 @@ function Preview({ contents, available, chosen, setChosen, start }: PreviewProps
   const { archive, profile, privacy, posts, unsupportedPosts } = contents;
   const hints: Record<Part, string> = {
     privacy: privacy
-      .map(({ act, audience }) => `${peopleStrings.acts[act].name}: ${peopleStrings.audiences[audience]}`)
+      .map(({ act, audience }) => `${peopleStrings.acts[act].name}: ${peopleStrings.audiences[audience].name}`)
       .join('\n'),
     profile: [`${profile?.first_name} ${profile?.last_name ?? ''}`, profile?.gender, profile?.bio]
       .filter(Boolean)
