@@ -51,6 +51,8 @@
 //     NO_SIDE_EFFECTS.
 //   - Set yields: true if any member can cause many tells with the method. Under backpressure the
 //     server then rejects the method and delays its timers.
+//   - If other users see a command's effect, set limited: PRIVATE_ONLY or DENY, so that users who
+//     are limited for spam cannot reach strangers with it.
 //   - Document every public method and event: /docs shows the comments. It extracts events, errors
 //     and limits from your Go code and script, so run `make generate` when those change.
 //
@@ -352,7 +354,7 @@
 //	actors/sim                          the oracle's independent model of those rules
 //	actors/mutant                       a deliberate bug that the simulation must find
 //	actors/feature/notices, push        notification reasons and texts
-//	actors/feature/files, tribes        access to files outside messages; abuse reports
+//	actors/feature/files, reports       access to files outside messages; abuse reports
 //	actors/feature/search, discovery    content that must be searchable
 //	internal/service                    any I/O, such as requests to other servers
 //	internal/server, internal/config    starting, reloading, stopping and configuring that service

@@ -36,11 +36,8 @@ const (
 	Requirement_HAVE_GUARDIAN Requirement = 4
 	// The account is scheduled for deletion. Accounts.CancelDelete restores it.
 	Requirement_KEEP_ACCOUNT Requirement = 5
-	// The user is suspended. Only the operator or the app's backend can lift the suspension.
+	// The user is suspended. Sanctions.List has the details, and Sanctions.Appeal contests it.
 	Requirement_BE_REINSTATED Requirement = 6
-	// The user was reported as underage, and the account is frozen pending review. Ages.Get returns when the
-	// freeze expires.
-	Requirement_HAVE_AGE_CHECKED Requirement = 7
 )
 
 // Enum value maps for Requirement.
@@ -53,7 +50,6 @@ var (
 		4: "HAVE_GUARDIAN",
 		5: "KEEP_ACCOUNT",
 		6: "BE_REINSTATED",
-		7: "HAVE_AGE_CHECKED",
 	}
 	Requirement_value = map[string]int32{
 		"REQUIREMENT_UNSPECIFIED": 0,
@@ -63,7 +59,6 @@ var (
 		"HAVE_GUARDIAN":           4,
 		"KEEP_ACCOUNT":            5,
 		"BE_REINSTATED":           6,
-		"HAVE_AGE_CHECKED":        7,
 	}
 )
 
@@ -322,6 +317,7 @@ type ConnectDeviceResponse struct {
 	UserCreated   bool                   `protobuf:"varint,1,opt,name=user_created,json=userCreated,proto3" json:"user_created,omitempty"`
 	DeviceAdded   bool                   `protobuf:"varint,2,opt,name=device_added,json=deviceAdded,proto3" json:"device_added,omitempty"`
 	Required      *ErrorInfo             `protobuf:"bytes,4,opt,name=required,proto3" json:"required,omitempty"` // The user's first unmet requirement. Absent if the user can use the server.
+	Limited       bool                   `protobuf:"varint,35,opt,name=limited,proto3" json:"limited,omitempty"` // Whether the user has an active LIMITED sanction.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -375,6 +371,13 @@ func (x *ConnectDeviceResponse) GetRequired() *ErrorInfo {
 		return x.Required
 	}
 	return nil
+}
+
+func (x *ConnectDeviceResponse) GetLimited() bool {
+	if x != nil {
+		return x.Limited
+	}
+	return false
 }
 
 type ListDevicesRequest struct {
@@ -1319,11 +1322,12 @@ const file_actors_feature_devices_devices_proto_rawDesc = "" +
 	"\town_token\x18\b \x01(\bR\bownToken\x12!\n" +
 	"\fnetwork_type\x18\t \x01(\tR\vnetworkType\x12\x18\n" +
 	"\acarrier\x18\n" +
-	" \x01(\tR\acarrier\"\x93\x01\n" +
+	" \x01(\tR\acarrier\"\xad\x01\n" +
 	"\x15ConnectDeviceResponse\x12!\n" +
 	"\fuser_created\x18\x01 \x01(\bR\vuserCreated\x12!\n" +
 	"\fdevice_added\x18\x02 \x01(\bR\vdeviceAdded\x12.\n" +
-	"\brequired\x18\x04 \x01(\v2\x12.kith.v1.ErrorInfoR\brequiredJ\x04\b\x03\x10\x04\"\x14\n" +
+	"\brequired\x18\x04 \x01(\v2\x12.kith.v1.ErrorInfoR\brequired\x12\x18\n" +
+	"\alimited\x18# \x01(\bR\alimitedJ\x04\b\x03\x10\x04\"\x14\n" +
 	"\x12ListDevicesRequest\"D\n" +
 	"\x13ListDevicesResponse\x12-\n" +
 	"\adevices\x18\x01 \x03(\v2\x13.kith.v1.DeviceItemR\adevices\"\x82\x02\n" +
@@ -1396,7 +1400,7 @@ const file_actors_feature_devices_devices_proto_rawDesc = "" +
 	"\x0eothers_through\x18\x02 \x01(\x03R\rothersThrough\x1a?\n" +
 	"\x06Device\x12\x1b\n" +
 	"\tdevice_id\x18\x01 \x01(\tR\bdeviceId\x12\x18\n" +
-	"\athrough\x18\x02 \x01(\x03R\athrough:?\x9a\xb5\x18;\b*\x1a(to deny access to devices you signed out*\adevices0\x01@\x01X\x01*\xa9\x01\n" +
+	"\athrough\x18\x02 \x01(\x03R\athrough:?\x9a\xb5\x18;\b*\x1a(to deny access to devices you signed out*\adevices0\x01@\x01X\x01*\x99\x01\n" +
 	"\vRequirement\x12\x1b\n" +
 	"\x17REQUIREMENT_UNSPECIFIED\x10\x00\x12\x0f\n" +
 	"\vDECLARE_AGE\x10\x01\x12\f\n" +
@@ -1404,8 +1408,7 @@ const file_actors_feature_devices_devices_proto_rawDesc = "" +
 	"\fACCEPT_TERMS\x10\x03\x12\x11\n" +
 	"\rHAVE_GUARDIAN\x10\x04\x12\x10\n" +
 	"\fKEEP_ACCOUNT\x10\x05\x12\x11\n" +
-	"\rBE_REINSTATED\x10\x06\x12\x14\n" +
-	"\x10HAVE_AGE_CHECKED\x10\a2\xef\x02\n" +
+	"\rBE_REINSTATED\x10\x06\"\x04\b\a\x10\a2\xef\x02\n" +
 	"\aDevices\x12V\n" +
 	"\aConnect\x12\x1d.kith.v1.ConnectDeviceRequest\x1a\x1e.kith.v1.ConnectDeviceResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12T\n" +
 	"\x04List\x12\x1b.kith.v1.ListDevicesRequest\x1a\x1c.kith.v1.ListDevicesResponse\"\x11\x8a\xb5\x18\n" +

@@ -7,6 +7,7 @@ import './ui/kith.css';
 import './accounts/state.ts';
 import { closeCode, connected } from './api/socket.ts';
 import { adoptSession, replacesSession, session, consumeSignInLink } from './api/session.ts';
+import { staffRoles, unreadCases } from './cases/state.ts';
 import { reminderDue } from './catchup/entry.ts';
 import { startDiagnostics } from './diagnostics/entry.ts';
 import { startEncryption } from './encryption/routing.ts';
@@ -20,6 +21,7 @@ import { Icon, Logo } from './ui/icons.tsx';
 import { closeMenu, Menu } from './ui/menu.tsx';
 import { Lazy } from './ui/lazy.tsx';
 import { closeSheet, SheetHost } from './ui/sheet.tsx';
+import { ownSanctions } from './sanctions/state.ts';
 import { StatusBanner, Toast } from './banner.tsx';
 import { guardFirstClick } from './ui/clickjacking.ts';
 import { Conversation } from './messages/conversation.tsx';
@@ -32,7 +34,7 @@ import './profiles/appearance.ts';
 import './profiles/export-state.ts';
 import { startPresence as beginPresence } from './profiles/presence.ts';
 import { startPush } from './push/entry.ts';
-import { readRoute, route, toAsk, toNearby, toPerson, toSettings, toTribe } from './route.ts';
+import { readRoute, route, toAsk, toNearby, toPerson, toSettings, toStaff, toTribe } from './route.ts';
 import { isAssistant, isMuted } from './store/dialog.ts';
 import { dialogs, me, nameOf, person, tribes, unread } from './store/state.ts';
 import { startSync } from './store/sync.ts';
@@ -53,6 +55,7 @@ function App() {
   return (
     <>
       <StatusBanner />
+      {ownSanctions.value[0] && <Lazy load={() => import('./sanctions/notice.tsx')} what="SanctionNotice" quiet />}
       {ownShares.value.live?.length ? (
         <Lazy load={() => import('./location/banner.tsx')} what="LiveBanner" quiet />
       ) : null}
@@ -65,6 +68,8 @@ function App() {
         <main>
           {at.at === 'settings' ? (
             <Lazy load={() => import('./profiles/settings.tsx')} what="Settings" />
+          ) : at.at === 'staff' ? (
+            <Lazy load={() => import('./staff/area.tsx')} what="StaffArea" props={at} />
           ) : at.at === 'people' ? (
             <Lazy load={() => import('./people/people.tsx')} what="People" />
           ) : at.at === 'tribes' ? (
@@ -95,7 +100,7 @@ function App() {
 }
 
 function NavRail() {
-  const { at } = route.value;
+  const at = 'tribe' in route.value ? 'tribes' : route.value.at;
   const asked = incomingFriendRequests().length + followRequests.value.length + unreadPersonNotices.value;
   const here = (is: boolean) => (is ? 'page' : undefined);
   return (
@@ -148,9 +153,21 @@ function NavRail() {
         </a>
       )}
       <span class="rest" />
+      {staffRoles.value.length > 0 && (
+        <a class="go staff-link" href={toStaff()} aria-current={here(at === 'staff')}>
+          <Icon name="staff" />
+          <span>{t.staff}</span>
+        </a>
+      )}
       <a class="go" href={toSettings()} aria-current={here(at === 'settings')}>
         <Icon name="settings" />
         <span>{t.settings}</span>
+        {unreadCases.value > 0 && (
+          <span class="badge">
+            {formatNumber(unreadCases.value)}
+            <span class="sr"> {t.unreadWord}</span>
+          </span>
+        )}
       </a>
       <a class="me" href={toSettings('profile')} aria-label={t.yourProfile(nameOf(person(me.value)))}>
         <PersonAvatar id={me.value} size={36} presence />
