@@ -24,7 +24,11 @@ async function exportAccount(fixture, user) {
   await user.says(conversation_id, 'Good morning');
   const post = { text: { text: 'The cove' }, items: [{ image: { media: await photo('cove') } }] };
   await user.call('Messages.Send', { conversation_id, content: { post } });
-  const tribe = await fixture.tribe({ name: `Paddlers ${fixture.number}`, visibility: 'LISTED', join_rule: 'OPEN' }, user, bob);
+  const tribe = await fixture.tribe(
+    { name: `Paddlers ${fixture.number}`, visibility: 'LISTED', join_rule: 'OPEN' },
+    user,
+    bob,
+  );
   await user.says(tribe, 'In a tribe');
   await bob.says(tribe, 'Not her post');
   await user.says(await fixture.direct(user, bob), 'Not a post');
