@@ -7,6 +7,7 @@ import (
 	"kith/actors/feature/ages"
 	"kith/actors/feature/albums"
 	"kith/actors/feature/assistants"
+	"kith/actors/feature/audit"
 	"kith/actors/feature/automod"
 	"kith/actors/feature/backend"
 	"kith/actors/feature/browsing"
@@ -125,6 +126,7 @@ var All = []entity.Feature{
 	modes.Feature,
 	live.Feature,
 	staff.Feature,
+	audit.Feature,
 	cases.Feature,
 	sanctions.Feature,
 	accounts.Feature,
