@@ -55,7 +55,7 @@ type Console struct {
 
 	Diagnostics DiagnosticTotals
 
-	recent  recentInspections
+	recent  recentViews
 	stats   tableStats
 	notices tenancy.Summary[[]monitor.Notice]
 }
