@@ -253,10 +253,29 @@ export interface Methods {
    * security log.
    */
   'Assistants.Audit': [AuditUsageRequest, ListUsageResponse];
-  /** Grant replaces a user's roles. */
-  'Staff.Grant': [GrantStaffRolesRequest, GrantStaffRolesResponse];
-  /** Roles returns the roles that the caller can use. */
+  /** Roles returns the roles that the caller can use. A server key that acts as a user has none. */
   'Staff.Roles': [StaffRolesRequest, StaffRolesResponse];
+  /** List returns all members of staff, sorted by user ID. It requires the ADMIN role. */
+  'Staff.List': [ListStaffRequest, ListStaffResponse];
+  /** Set replaces another user's roles, shortly after it returns. It requires the ADMIN role. */
+  'Staff.Set': [SetStaffRolesRequest, SetStaffRolesResponse];
+  /** Grant replaces a user's roles with a server key. The user need not have signed in yet. */
+  'Staff.Grant': [GrantStaffRolesRequest, GrantStaffRolesResponse];
+  /**
+   * List returns entries, newest first. It requires the AUDITOR role, and omits cases and confidential entries
+   * about the caller. With a filter, a page can be empty and still have a cursor.
+   */
+  'Audit.List': [ListAuditRequest, ListAuditResponse];
+  /**
+   * Mine returns the latest actions that concern the caller, newest first. It omits open cases and
+   * confidential orders, and does not identify the member of staff.
+   */
+  'Audit.Mine': [MyAuditRequest, MyAuditResponse];
+  /**
+   * Checkpoint returns a signed hash of the whole log. Store it outside the server, and pass it to
+   * `kith audit verify` later. It requires the AUDITOR role or a server key.
+   */
+  'Audit.Checkpoint': [AuditCheckpointRequest, AuditCheckpointResponse];
   /**
    * Create creates a user, even if sign-up is closed. If the user already exists, it changes nothing and
    * returns `created` as false.
@@ -1942,6 +1961,10 @@ export type Query =
   | 'Assistants.Grants'
   | 'Assistants.Usage'
   | 'Staff.Roles'
+  | 'Staff.List'
+  | 'Audit.List'
+  | 'Audit.Mine'
+  | 'Audit.Checkpoint'
   | 'Users.Get'
   | 'Favourites.List'
   | 'Browsing.List'
@@ -2087,6 +2110,9 @@ export interface Events {
   AnswerChunk: AnswerChunk;
   AnswerEnded: AnswerEnded;
   GrantsChanged: GrantsChanged;
+  StaffRolesChanged: StaffRolesChanged;
+  StaffAlerted: StaffAlerted;
+  AuditCheckpointSigned: AuditCheckpointSigned;
   CaseQueued: CaseQueued;
   CaseDeadlineAlert: CaseDeadlineAlert;
   FavouritesChanged: FavouritesChanged;
@@ -3940,17 +3966,58 @@ export interface UseItem {
   texts?: UseTexts;
 }
 
+export type StaffRolesRequest = Record<string, never>;
+
+export interface StaffRolesResponse {
+  roles?: StaffMemberRole[];
+  /** Whether the caller has roles that they cannot use until they turn on two-step verification. */
+  second_factor_required?: boolean;
+}
+
+export type ListStaffRequest = Record<string, never>;
+
+export interface ListStaffResponse {
+  members?: StaffRosterEntry[];
+}
+
+export interface SetStaffRolesRequest {
+  request_id?: string;
+  user_id?: string;
+  /** An empty list removes the user from the staff. */
+  roles?: StaffMemberRole[];
+}
+
+export type SetStaffRolesResponse = Record<string, never>;
+
 export interface GrantStaffRolesRequest {
   request_id?: string;
   user_id: string;
+  /** An empty list removes the user from the staff. */
   roles?: StaffMemberRole[];
 }
 
 export type GrantStaffRolesResponse = Record<string, never>;
 
-export type StaffRolesRequest = Record<string, never>;
+/** StaffRolesChanged is sent to a user when their roles change. Call Staff.Roles to get them. */
+export type StaffRolesChanged = Record<string, never>;
 
-export interface StaffRolesResponse {
+export type StaffAlertedReason =
+  | 'REASON_UNSPECIFIED'
+  | 'SEVERE'
+  | 'NEEDS_APPROVAL'
+  | 'DUE_SOON'
+  | 'OVERDUE';
+
+/** StaffAlerted is sent to the staff of a queue when one of its cases needs attention. */
+export interface StaffAlerted {
+  case_id?: number;
+  queue?: StaffMemberRole;
+  reason?: StaffAlertedReason;
+}
+
+/** A StaffRosterEntry is the tenant's copy of a user's roles, for lists and alerts. It grants no access. */
+export interface StaffRosterEntry {
+  user_id?: string;
   roles?: StaffMemberRole[];
 }
 
@@ -3966,6 +4033,95 @@ export type StaffMemberRole =
   | 'AUDITOR'
   /** Grants roles. */
   | 'ADMIN';
+
+export interface ListAuditRequest {
+  /** The cursor from the previous response. Omit it for the first page. */
+  cursor?: string;
+  /** The page size, up to 100. */
+  limit?: number;
+  /** Returns only entries by or about this user, who may have been erased. */
+  user_id?: string;
+  /** Returns only the entries of this case. */
+  case_id?: number;
+}
+
+export interface ListAuditResponseItem {
+  entry?: AuditEntry;
+  /** The user ID of `entry.actor`. Empty if that account has been erased. */
+  actor_id?: string;
+  /** The user ID of `entry.subject`. Empty if that account has been erased. */
+  subject_id?: string;
+}
+
+export interface ListAuditResponse {
+  items?: ListAuditResponseItem[];
+  /** The cursor for the next page. Empty on the last page. */
+  cursor?: string;
+}
+
+export type MyAuditRequest = Record<string, never>;
+
+export interface MyAuditResponse {
+  /** Up to 200 entries, with only `at`, `actor_type`, `role` and `action`. */
+  entries?: AuditEntry[];
+}
+
+export type AuditCheckpointRequest = Record<string, never>;
+
+export interface AuditCheckpointResponse {
+  /** A signed note, as defined by golang.org/x/mod/sumdb/note. */
+  checkpoint?: string;
+  /** The number of entries that it covers. */
+  size?: number;
+  /** The public key, in the format of that package. */
+  verifier_key?: string;
+}
+
+/** AuditCheckpointSigned is sent within a minute of a new entry in the audit log. Only webhooks receive it. */
+export interface AuditCheckpointSigned {
+  /** As in Audit.Checkpoint. */
+  checkpoint?: string;
+  size?: number;
+}
+
+export type AuditEntryActorType =
+  | 'ACTOR_TYPE_UNSPECIFIED'
+  | 'USER'
+  | 'SERVER_KEY'
+  /** A person who uses the command line or the console. */
+  | 'OPERATOR'
+  | 'SYSTEM';
+
+/**
+ * An AuditEntry records one action. It has no content, and refers to users by number, because it outlives
+ * their accounts.
+ */
+export interface AuditEntry {
+  /** The position in the log, from 0. */
+  index?: number;
+  /** Unix milliseconds. */
+  at?: number;
+  actor_type?: AuditEntryActorType;
+  /** For a user, their number. */
+  actor?: number;
+  /** The name of the server key, or the operator's OS account. */
+  actor_name?: string;
+  /** The role in which a user acted. */
+  role?: StaffMemberRole;
+  /** Such as "case.read". The staff guide lists the actions. */
+  action?: string;
+  case_id?: number;
+  /** The number of the user that the action concerns, or 0. */
+  subject?: number;
+  /** Such as the new roles, the name of a key, or an operator's reason. */
+  detail?: string;
+  /** Whether the subject must not learn of the entry. */
+  confidential?: boolean;
+  /** Whether the policy waived second approvers at the time. */
+  single_staff?: boolean;
+  /** Keeps a checkpoint's holder from guessing the entry. Clients do not receive it. */
+  salt?: string;
+}
 
 export type CaseKind =
   | 'KIND_UNSPECIFIED'
@@ -4026,6 +4182,8 @@ export interface Case {
   severe?: boolean;
   /** Whether a detector reported the item. */
   automated?: boolean;
+  /** Whether a legal order forbids telling the user about the case. */
+  confidential?: boolean;
   reporters?: number;
   opened_at?: number;
   due_at?: number;
@@ -4390,6 +4548,8 @@ export interface BrowsingRecord {
 
 export interface OpenCaseRequest {
   request_id: string;
+  /** For LEGAL: the order forbids telling the user, so Audit.Mine omits the case. */
+  confidential?: boolean;
   /** SUPPORT, RIGHTS, LEGAL or INCIDENT. */
   kind?: CaseKind;
   /** Up to 4,096 characters. */
