@@ -121,6 +121,7 @@ inConsole('each page of the console has no barriers, and its curl works', async 
     live: 'Pause',
     deadletters: 'No dead letters',
     webhooks: 'Recent attempts',
+    diagnostics: 'Nothing was reported',
     mailbox: 'No codes requested',
     tenants: 'Configuration file',
     storage: 'While the account exists',
