@@ -12,6 +12,7 @@ import (
 	"slices"
 	"syscall"
 
+	"kith/gateway/httpapi"
 	"kith/internal/config"
 	"kith/internal/demo"
 	"kith/internal/server"
@@ -47,6 +48,7 @@ func (DevCmd) Help() string {
 	return "Examples:\n\n  kith dev\n  kith dev --clock 60\n  kith dev --nodes 3\n  kith dev --model http://127.0.0.1:11434/v1\n\n" +
 		"Runs a server with simulated users who chat with each other and reply to your messages. Each one has its own " +
 		"connection and uses the public API. The simulation pauses while no real user is online. Press Ctrl-C to stop.\n\n" +
+		demo.StaffHint + "\n\n" +
 		"If you turn on people nearby, simulated users appear around you. If you turn on crossed paths, the demo also " +
 		"simulates your phone's Bluetooth.\n\n" +
 		"Unless you pass --model or configure an assistant, the server includes Echo, a fake assistant that only " +
@@ -158,6 +160,7 @@ func (c *DevCmd) simulateUsers(ctx context.Context, n *server.Node) error {
 		return welcome()
 	}
 	err = welcome()
+	fmt.Println("\n" + demo.StaffHint)
 	t.Run(ctx)
 	return err
 }
@@ -166,7 +169,11 @@ func (c *DevCmd) simulateUsers(ctx context.Context, n *server.Node) error {
 func townOf(n *server.Node, pace float64) demo.Config {
 	return demo.Config{
 		URL: n.WebSocketURL(), HTTP: n.HTTPURL(), Pace: pace, Now: n.Host.Now, Clock: float64(n.Config.ClockSpeed),
-		Token:     townTokens(n),
+		Token: townTokens(n),
+		MakeStaff: func(user string) error {
+			req := httpapi.ChangeStaffRequest{User: user, Add: allStaffRoles}
+			return callSocket(n.OperatorSocket.Addr().String(), "/admin/staff/change", req, &httpapi.StaffMember{})
+		},
 		Newcomers: func() []string { return connectedAccounts(n) },
 		OnError:   func(err error) { n.Log.Warn("simulated user failed", "error", err) },
 	}

@@ -50,6 +50,15 @@ func TestDemo_IsPopulatedOnce(t *testing.T) {
 		end()
 		built.Run(over)
 
+		reviewer := s.dial(t, ctx, "ann", nil)
+		for queue, want := range map[pb.StaffMember_Role]int{pb.StaffMember_MODERATOR: 3, pb.StaffMember_SUPPORT: 1, pb.StaffMember_PRIVACY: 1} {
+			servertest.Eventually(t, fmt.Sprintf("%d cases in the queue %v", want, queue), func() bool {
+				page := &pb.ListCasesResponse{}
+				must(t, reviewer.Call(ctx, "Cases.List", &pb.ListCasesRequest{Queue: queue}, page))
+				return len(page.Cases) == want
+			})
+		}
+
 		list := &pb.ListDialogsResponse{}
 		must(t, s.dial(t, ctx, "ann", nil).Call(ctx, "Dialogs.List", &pb.ListDialogsRequest{PinnedFirst: true, Totals: true}, list))
 		if again == 1 {

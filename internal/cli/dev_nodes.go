@@ -128,6 +128,10 @@ func (d *devCluster) grow(ctx context.Context, pace float64) (*demo.Town, error)
 	}
 	return demo.Open(ctx, demo.Config{
 		URL: "ws" + strings.TrimPrefix(d.url, "http") + "/connection/websocket", HTTP: d.url, Pace: pace,
+		MakeStaff: func(user string) error {
+			add := StaffAddCmd{StaffFlags: StaffFlags{AdminFlags: d.adminFlags(0)}, User: user, Roles: allStaffRoles}
+			return add.Execute(io.Discard)
+		},
 		Token: func(user string) (string, error) {
 			return (&TokenCmd{User: user, Device: "town", TTL: "24h"}).issue(d.cfg, time.Now())
 		},

@@ -12,6 +12,8 @@ import (
 	"kith/gateway/httpapi"
 )
 
+var allStaffRoles = []string{"support", "moderator", "privacy", "auditor", "admin"}
+
 // StaffCmd manages staff roles.
 type StaffCmd struct {
 	Add    StaffAddCmd    `cmd:"" help:"Give a user one or more roles."`
@@ -87,7 +89,7 @@ func (c *StaffRemoveCmd) Run() error { return c.Execute(os.Stdout) }
 func (c *StaffRemoveCmd) Execute(out io.Writer) error {
 	roles := c.Roles
 	if len(roles) == 0 {
-		roles = []string{"support", "moderator", "privacy", "auditor", "admin"}
+		roles = allStaffRoles
 	}
 	return c.change(out, httpapi.ChangeStaffRequest{Tenant: c.Tenant, User: c.User, Remove: roles})
 }

@@ -12,6 +12,7 @@ type Script struct {
 	Chats  []*Chat // in the initial order of the chat list
 	Tribes []*Chat // each line is a post
 
+	builtIn bool // has the users that cases.go refers to
 	topics  []*topic
 	answers map[string]answers // by language
 }
@@ -121,7 +122,12 @@ func BuiltIn() (*Script, error) {
 	if err != nil {
 		return nil, err
 	}
-	return Read(files)
+	s, err := Read(files)
+	if err != nil {
+		return nil, err
+	}
+	s.builtIn = true
+	return s, nil
 }
 
 // person returns the person with this user id, or nil.

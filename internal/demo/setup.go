@@ -73,6 +73,9 @@ func (t *Town) build(ctx context.Context) error {
 			return err
 		}
 	}
+	if t.Script.builtIn && t.MakeStaff != nil && t.mainGroup.fresh {
+		t.report(ctx, t.openCases(ctx)) // The rest of the demo works without cases.
+	}
 	for _, p := range t.people {
 		if p.Visitor {
 			p.leave()
@@ -215,10 +218,8 @@ func (t *Town) sendBacklog(ctx context.Context, c *chat, before int) error {
 		if err != nil {
 			return err
 		}
-		for _, d := range actions {
-			if err := t.call(ctx, d.by, d.method, d.req, d.resp); err != nil {
-				return err
-			}
+		if err := t.runActions(ctx, actions...); err != nil {
+			return err
 		}
 	}
 	return nil

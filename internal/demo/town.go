@@ -31,6 +31,8 @@ type Config struct {
 	Token func(user string) (string, error)
 	// Newcomers, if set, returns the connected users who signed up themselves. A resident greets them.
 	Newcomers func() []string
+	// MakeStaff, if set, gives a user all staff roles. The built-in script then opens some cases.
+	MakeStaff func(user string) error
 	// Script defines the town's users and messages. Default: BuiltIn.
 	Script *Script
 	// Pace is a speed multiplier for the residents' activity. Default: 1.
@@ -105,7 +107,7 @@ func Open(ctx context.Context, cfg Config) (*Town, error) {
 		Config: cfg, rng: rand.New(rand.NewPCG(rand.Uint64(), 0)), people: map[string]*resident{},
 		inbox: make(chan visitorMessage, inboxSize), said: map[string]int{}, greeted: map[string]bool{}, noticed: map[string]bool{},
 	}
-	for _, p := range cfg.Script.People {
+	for _, p := range append([]*Person{scammer, seller}, cfg.Script.People...) {
 		t.people[p.ID] = &resident{Person: p}
 	}
 	if err := t.build(ctx); err != nil {

@@ -68,7 +68,7 @@ browserTest('cases: a moderator clears the queue by keyboard, and the reporter l
   await eve.call('Messages.Send', { conversation_id, content: { image } });
   await button(ann.chats, /Requests/).click();
   await ann.opens('Eve');
-  await ann.sees(image.caption);
+  await ann.log.getByText(image.caption).waitFor();
   await button(ann.page, 'Report').click();
   await button(sheet(ann), 'Spam').waitFor();
   await inspect(fixture, ann, 'reasons');
