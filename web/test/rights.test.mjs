@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { browserTest } from './browser-test.mjs';
+import { until } from './fixture.mjs';
 import { caseView, decide, goTo, grantRoles, openCase, openHelp } from './staff-actions.mjs';
 
 async function download(page, scope) {
@@ -19,6 +20,7 @@ browserTest('rights: a request is answered, and held data is disclosed', async (
   for (const reviewer of [pia, pat]) await grantRoles(reviewer, 'privacy');
   await answerAccessRequest(fixture, ann, pia);
   await answerObjection(fixture, ann, pia);
+  await correctByLetter(fixture, ann, pia);
   await holdAndDisclose(fixture, ann, pia, pat);
 });
 
@@ -57,6 +59,22 @@ async function answerObjection(fixture, ann, pia) {
   await fixture.screenshot(ann, 'rights-restriction');
   await restriction.getByRole('button', { name: 'End restriction' }).click();
   await restriction.waitFor({ state: 'detached' });
+}
+
+async function correctByLetter(fixture, ann, pia) {
+  const { page } = pia;
+  await goTo(page, '#/staff/letters');
+  await page.getByLabel('User ID or @username').fill(ann.id);
+  await page.getByLabel('Sender, reference').fill('Her name is Anna');
+  await page.getByLabel('How did you verify').fill('Saw her passport');
+  await page.getByRole('button', { name: 'Open case' }).click();
+  await caseView(page).getByText('Identity check: Saw her passport').waitFor();
+  await decide(page, 'Correct data', 'Corrected.', async (form) => {
+    await form.getByRole('switch', { name: 'First name' }).check();
+    await form.getByRole('textbox', { name: 'First name' }).fill('Anna');
+    await fixture.screenshot(pia, 'rights-correction');
+  });
+  await until('Anna', async () => (await ann.call('People.Get', { user_ids: [ann.id] })).people[0].first_name);
 }
 
 async function holdAndDisclose(fixture, ann, pia, pat) {

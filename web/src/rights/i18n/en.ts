@@ -14,7 +14,7 @@ export const en = {
   },
   restricted: 'Processing is restricted',
   restrictedSince: (when: string) =>
-    `Since ${when}. Your optional consents were withdrawn, and your account can’t be limited automatically.`,
+    `Started: ${when}. Your optional consents were withdrawn, and your account can’t be limited automatically.`,
   endRestriction: 'End restriction',
   yourCopy: 'Copy of your data',
   availableUntil: (when: string) => `Available until ${when}.`,
