@@ -53,7 +53,7 @@ func (b AlbumFilter) Sees(entry *pb.AlbumEntry) bool {
 		return false
 	case b.IsUploader(entry) || b.Moderates:
 		return true
-	case b.kind == 0 || entry.Hidden:
+	case b.kind == 0 || entry.HiddenBy != 0:
 		return false
 	case by == b.creator: // The creator's privacy rules were already checked for the post.
 		return true

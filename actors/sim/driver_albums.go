@@ -49,19 +49,18 @@ func (d *driver) planAlbumActions() {
 			for _, user := range userIDs {
 				who := entity.UserCaller(a.in.Tenant, user, d.pick(devices...))
 				if d.oneIn(2) {
-					d.planOwn(who, &pb.RequestRemovalRequest{ConversationId: a.in.ID, Seq: a.seq, ItemId: id})
+					d.planOwn(who, &pb.SendReportRequest{ConversationId: a.in.ID, Seq: a.seq, ItemId: id, Reason: pb.Case_PRIVACY})
 				}
 			}
 			d.planOwn(a.by, &pb.AlbumItemsRequest{ConversationId: a.in.ID, Seq: a.seq})
 			if !d.oneIn(4) {
 				d.planOwn(a.by, []proto.Message{
-					&pb.DeclineRemovalRequest{ConversationId: a.in.ID, Seq: a.seq, ItemId: id},
 					&pb.RemoveAlbumItemRequest{ConversationId: a.in.ID, Seq: a.seq, ItemId: id},
 					&pb.CaptionAlbumItemRequest{ConversationId: a.in.ID, Seq: a.seq, ItemId: id, Caption: d.text("caption")},
 					&pb.ChangeAlbumRequest{ConversationId: a.in.ID, Seq: a.seq, CoverId: &id, Title: new(d.text("title"))},
 					&pb.GetAlbumRequest{ConversationId: a.in.ID, Seq: a.seq},
 					&pb.RevokeRequest{ConversationId: a.in.ID, Seq: a.seq},
-				}[d.w.rng.IntN(6)])
+				}[d.w.rng.IntN(5)])
 			}
 		}
 		a.fresh = nil

@@ -19,7 +19,7 @@ var (
 	reportDeadline = policy.NewDuration("report_deadline", 7*day, policy.Setting[time.Duration]{Min: time.Hour, Max: 90 * day,
 		About: "is the time allowed for deciding a report. If a tribe's moderators miss it, the report goes to staff."})
 	severeReportDeadline = policy.NewDuration("severe_report_deadline", day, policy.Setting[time.Duration]{Min: time.Hour, Max: 7 * day,
-		About: "is the time allowed for deciding a report about child safety or illegal content."})
+		About: "is the time allowed for deciding a report about child safety, illegal content or a false age."})
 	supportDeadline = policy.NewDuration("support_deadline", 7*day, policy.Setting[time.Duration]{Min: time.Hour, Max: 90 * day,
 		About: "is the time allowed for resolving a support request."})
 	incidentDeadline = policy.NewDuration("incident_deadline", 3*day, policy.Setting[time.Duration]{Min: time.Hour, Max: 30 * day,
@@ -51,7 +51,7 @@ func Deadline(v entity.Viewer, c *pb.Case, from time.Time) int64 {
 		return from.UnixMilli() + c.DueAt - c.OpenedAt
 	case c.Kind == pb.Case_INCIDENT:
 		return after(incidentDeadline)
-	case c.Severe:
+	case c.Severe || c.Reason == pb.Case_FALSE_AGE:
 		return after(severeReportDeadline)
 	default:
 		return after(reportDeadline)

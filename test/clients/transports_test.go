@@ -210,8 +210,6 @@ var trials = []accessCase{
 	{"Albums.Add", about("edit", nil), "not_found not_found not_found not_found not_found"},
 	{"Albums.Caption", about("edit", nil), "not_found not_found not_found not_found not_found"},
 	{"Albums.Remove", about("edit", nil), "not_found not_found not_found not_found not_found"},
-	{"Albums.RequestRemoval", about("edit", nil), "not_found not_found not_found not_found not_found"},
-	{"Albums.DeclineRemoval", about("edit", nil), "not_found not_found not_found not_found not_found"},
 	{"Comments.Open", about("edit", nil), "not_found not_found not_found not_found not_found"},
 	{"Comments.List", about("edit", nil), "not_found not_found not_found not_found not_found"},
 	{"Notices.MarkSeen", of(nil), "ok ok ok ok ok"},

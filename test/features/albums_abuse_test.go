@@ -1,7 +1,6 @@
 package features_test
 
 import (
-	"fmt"
 	"testing"
 	"time"
 
@@ -118,50 +117,6 @@ func TestAlbums_RestrictedAlbumLeadsNoStrangerToMinor(t *testing.T) {
 	}
 }
 
-func TestAlbums_TrollsCannotEmptyPaddedAlbum(t *testing.T) {
-	t.Parallel()
-	g := newAlbumFixture(t, 6)
-	g.add(g.people[1], 40)
-	for _, troll := range g.people[2:] {
-		g.add(troll, 100)
-	}
-	for i := range 8 {
-		troll := g.SignUp(fmt.Sprint("troll", i))
-		for id := 5*i + 1; id <= 5*i+5; id++ {
-			if err := g.requestRemoval(troll, id); err != nil {
-				t.Fatal(err)
-			}
-		}
-		g.WaitAndSettle(4 * 24 * time.Hour) // Some are gone, and some are hidden.
-	}
-	g.WaitAndSettle(8 * 24 * time.Hour)
-	if n := g.countVisible(g.people[1]) - 400; n != 30 {
-		t.Errorf("%d of the maker's 40 items are left, want 30", n)
-	}
-}
-
-func TestAlbums_RemovalRequestsEndWithinMinimumLimits(t *testing.T) {
-	skipIfShort(t)
-	t.Parallel()
-	g := newAlbumFixture(t, 3)
-	g.add(g.people[2], 100)
-	g.add(g.people[1], 400)
-	for i := range 10 {
-		troll := g.SignUp(fmt.Sprint("troll", i))
-		for id := 5*i + 1; id <= 5*i+5; id++ {
-			g.requestRemoval(troll, id)
-		}
-		for id := 76; id <= 100; id++ {
-			g.requestRemoval(troll, id-25*(i%2))
-		}
-	}
-	g.SetLimits(map[string]any{"query_asks": 200, "step_reads": 2000, "step_writes": 1000})
-	do[*pb.RemoveResponse](g.server, g.people[0], "Groups.Remove", &pb.RemoveRequest{ConversationId: g.tribe, UserId: g.people[2].User, DeleteMessages: true})
-	if g.WaitAndSettle(time.Minute); g.countVisible(g.people[0]) != 400 {
-		t.Errorf("the ban has left %d items, want the 400 of the maker", g.countVisible(g.people[0]))
-	}
-}
-
 func TestAlbums_ItemsAreErasedWithCreator(t *testing.T) {
 	t.Parallel()
 	g := newAlbumFixture(t, 3)
@@ -250,22 +205,6 @@ func TestAlbums_FewUsersCannotFillSharedAlbum(t *testing.T) {
 	ref := g.add(g.people[2], 100)
 	if _, err := g.Try(g.people[2], "Albums.Add", g.addRequest(ref, 1)); err == nil || err.Code != entity.TooLarge {
 		t.Errorf("item 101 of a member: %v, want too_large", err)
-	}
-	for i := range 10 {
-		troll := g.SignUp(fmt.Sprint("troll", i))
-		for id := 1; id <= 30; id++ {
-			g.requestRemoval(troll, id+60*(i%2))
-		}
-		g.WaitAndSettle(time.Second)
-	}
-	for i := 0; g.CountRows("RemovalRequest") < 300; i++ { // They cannot request the removal of hidden items.
-		troll := g.SignUp(fmt.Sprint("another", i))
-		for id := 31; id <= 60; id++ {
-			g.requestRemoval(troll, id)
-		}
-	}
-	if err := g.requestRemoval(g.people[3], 100); err != nil || g.CountRows("RemovalRequest") != 300 {
-		t.Errorf("a first removal request is answered with %v, and there are %d; want it among 300", err, g.CountRows("RemovalRequest"))
 	}
 }
 

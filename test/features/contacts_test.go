@@ -176,10 +176,9 @@ func newImportedContact(t *testing.T) (s *server, kim, eve entity.Caller) {
 	s = newServer(t)
 	kim, eve = s.SignUp("kim"), s.SignUp("eve")
 	s.signIn(eve, bobsNumber)
-	s.signIn(kim, 15550000009)
 	do[*pb.SetPrivacyResponse](s, eve, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.PrivacyAction_FIND_BY_NUMBER, Audience: pb.Audience_EVERYBODY})
+	s.WaitAndSettle(24 * time.Hour)
 	s.importBob(kim)
-	s.WaitAndSettle(time.Minute)
 	if got := do[*pb.ListContactsResponse](s, kim, "Contacts.List", &pb.ListContactsRequest{}).Contacts; len(got) != 1 {
 		t.Fatalf("kim has the contacts %v, want eve", got)
 	}

@@ -47,28 +47,6 @@ func TestPush_AnonymousMentionRespectsMute(t *testing.T) {
 	p.want("nobody could be blocked for it")
 }
 
-func TestPush_RemovalRequestsPushOncePerNight(t *testing.T) {
-	t.Parallel()
-	p := newPushFixture(t)
-	_, _, thread := p.createMutedThread()
-	p.say("ann", thread, "@bob elsewhere")
-	tribe := p.run("bob", "Tribes.Create", `request_id: "2" name: "Cavers" visibility: PUBLIC`).(*pb.CreateTribeResponse).ConversationId
-	p.run("eve", "Groups.Join", "conversation_id: %d", tribe)
-	p.run("cat", "Groups.Join", "conversation_id: %d", tribe)
-	p.mute(tribe)
-	ref := p.uploadImage(caller(1, "eve")).GetImage().Media.Ref
-	n := p.countPushesOvernight(func(i int) {
-		for j := range 2 {
-			seq := p.run("eve", "Albums.Create", `conversation_id: %d title: "%d %d"`, tribe, i, j).(*pb.CreateAlbumResponse).Seq
-			p.run("eve", "Albums.Add", `conversation_id: %d seq: %d items {image {media {ref: %q}}}`, tribe, seq, ref)
-			p.run("cat", "Albums.RequestRemoval", `conversation_id: %d seq: %d item_id: 1`, tribe, seq)
-		}
-	})
-	if all := p.run("bob", "Notices.List", "").(*pb.ActivityResponse).Notices; n != 1 || all[len(all)-1].Why != pb.PostNotice_MENTIONED {
-		t.Errorf("it has rung %d times, and the oldest notice is %v; want once, and the mention", n, all[len(all)-1])
-	}
-}
-
 func TestPush_BlockedOwnerCannotSpamByDissolving(t *testing.T) {
 	t.Parallel()
 	p := newPushFixture(t)

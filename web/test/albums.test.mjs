@@ -60,11 +60,10 @@ browserTest(
     await button(cat, 'Request removal').click();
     await button(cat, 'Send request').click();
     await until(2, () => prints(cat).count());
-    await bob.page.getByText('It’s hidden and will be removed unless you respond').waitFor();
+    await bob.page.getByText('It’s hidden until a moderator decides').waitFor();
     await fixture.screenshot(bob, 'albums-plea');
     await button(bob, 'Remove').click();
-    await cat.page.getByText('The photo was removed.').waitFor();
-    await fixture.screenshot(cat, 'albums-answered');
+    await bob.page.getByText('It’s hidden until a moderator decides').waitFor({ state: 'detached' });
 
     await ann.page.locator('.one-post').getByRole('button', { name: 'Share' }).click();
     await ann.page.getByRole('menuitem', { name: 'Copy link' }).click();

@@ -239,7 +239,7 @@ async function withAlbums(ann, [priya, tomas, , , max], conversation_id) {
   await album('Ideas for the new boathouse', 'MEMBERS', []);
   await album('Night paddle', 'MEMBERS', ['night']);
   const seq = await album('Round Sharp Island', 'PUBLIC', ['dawn', 'ridge', 'night', 'bay', 'cove', 'dusk', 'bay']);
-  await max.call('Albums.RequestRemoval', { conversation_id, seq, item_id: 7 });
+  await max.call('Reports.Send', { conversation_id, seq, item_id: 7, reason: 'PRIVACY' });
   await ann.call('Messages.Send', {
     conversation_id,
     content: { text: { text: 'Beginners are welcome on Sundays: https://paddlers.example/start' } },

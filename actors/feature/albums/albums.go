@@ -2,7 +2,7 @@
 // each item is a separate row. conversation.AlbumFilter decides who can see an item.
 //
 // albums.go manages albums, items.go manages their items, and queries.go reads both. removal_requests.go
-// lets users request the removal of images in which they appear.
+// hides an image that was reported by a user who appears in it.
 package albums
 
 import (
@@ -37,10 +37,9 @@ var Feature = entity.Feature{Name: "albums", Parts: []entity.Part{
 	entity.Query(get),
 	entity.Query(items),
 
-	entity.Command(requestRemoval),
-	entity.Command(noteRemovalRequest),
-	entity.Command(declineRemoval),
-	entity.Command(expireRemovalRequests),
+	entity.Before(beforeFileReport),
+	entity.Before(beforeFinishCase),
+	entity.Command(setHidden),
 }, SimHints: entity.SimHints{
 	Values:     map[string][]string{"item_id": {"1", "1", "2"}, "cover_id": {"0", "1"}, "about": {"0"}},
 	TextEntity: entityType,
@@ -51,7 +50,7 @@ const (
 	entityType = "album"
 	// maxTitleChars limits the length of an album title. It matches the limit for tribe names.
 	maxTitleChars = 100
-	// clearBatch limits the items deleted per Step. Each item can have two files and a timer to clean up.
+	// clearBatch limits the items deleted per Step. Each item can have two files to release.
 	clearBatch = 100
 )
 
@@ -195,7 +194,6 @@ func onMessagesExpired(tx *entity.Tx, gone *pb.MessagesExpired) error {
 // later Steps delete them.
 func drop(tx *entity.Tx, from, through uint64) {
 	albums.DeleteRange(tx, pb.AlbumSettingsKey{Seq: from}, pb.AlbumSettingsKey{Seq: through + 1})
-	removalRequests.DeleteRange(tx, pb.RemovalRequestKey{Seq: from}, pb.RemovalRequestKey{Seq: through + 1})
 	tx.Continue(&pb.ClearAlbumsRequest{From: from, Through: through})
 }
 
@@ -223,8 +221,8 @@ func check(v *entity.View, report func(sentence string)) {
 			report(fmt.Sprintf("album %d has no post", key.Seq))
 		}
 		for item, entry := range conversation.AlbumEntries.Scan(v, pb.AlbumEntryBySeq(key.Seq)) {
-			if item.Id > row.LastId || entry.Hidden && entry.RemovalRequestedAt == 0 {
-				report(fmt.Sprintf("item %d of album %d has an unassigned ID, or is hidden without a removal request", item.Id, key.Seq))
+			if item.Id > row.LastId {
+				report(fmt.Sprintf("item %d of album %d has an unassigned ID", item.Id, key.Seq))
 			}
 		}
 	}

@@ -36,12 +36,4 @@ var (
 		"you can edit captions only on items that you added")
 	errAlbumItemRemovalDenied = entity.DefineError(entity.Denied, "album_item_removal_denied",
 		"only the uploader, the album's creator or a moderator can remove this item; request removal instead")
-	errRemovalRequestUnnecessary = entity.DefineError(entity.Invalid, "removal_request_unnecessary",
-		"you do not need to request removal; you can remove this item yourself")
-	errRemovalAlreadyRequested = entity.DefineError(entity.Conflict, "removal_already_requested",
-		"you have already requested removal of this item; if it is still visible, report it")
-	errTooManyRemovalRequests = entity.DefineError(entity.TooLarge, "too_many_removal_requests",
-		"this album has too many removal requests; report it to the moderators instead")
-	errRemovalDecisionDenied = entity.DefineError(entity.Denied, "removal_decision_denied",
-		"only the uploader or a moderator can decline a removal request")
 )

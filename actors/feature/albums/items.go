@@ -220,10 +220,10 @@ func remove(tx *entity.Tx, req *pb.RemoveAlbumItemRequest) (*pb.RemoveAlbumItemR
 			conversation.Audit(tx, &pb.AdminLogEntry{What: pb.AdminLogEntry_ALBUM_ITEM_REMOVED, UserId: conversation.Name(tx, entry.By), Seq: req.Seq})
 		}
 	}
-	if !theirs || entry.RemovalRequestedAt != 0 {
+	if !theirs || entry.HiddenBy != 0 {
 		banFile(tx, key, entry)
 	}
-	removeItem(tx, key, entry, pb.RemovalRequest_REMOVED)
+	removeItem(tx, key, entry)
 	return &pb.RemoveAlbumItemResponse{}, nil
 }
 
@@ -232,7 +232,7 @@ func beforeRemoveReported(tx *entity.Tx, req *pb.RemoveReportedRequest) error {
 	key := pb.AlbumEntryKey{Seq: req.Seq, Id: req.ItemId}
 	if entry, ok := conversation.AlbumEntries.Get(tx, key); ok {
 		banFile(tx, key, entry)
-		removeItem(tx, key, entry, pb.RemovalRequest_REMOVED)
+		removeItem(tx, key, entry)
 	}
 	return nil
 }
@@ -246,10 +246,9 @@ func banFile(tx *entity.Tx, key pb.AlbumEntryKey, entry *pb.AlbumEntry) {
 	}
 }
 
-// removeItem deletes an item and closes its pending removal requests with the given state.
-func removeItem(tx *entity.Tx, key pb.AlbumEntryKey, entry *pb.AlbumEntry, state pb.RemovalRequest_State) {
+func removeItem(tx *entity.Tx, key pb.AlbumEntryKey, entry *pb.AlbumEntry) {
 	conversation.ReserveFiles(tx, deleteEntry(tx, key, entry), true)
-	resolveRequests(tx, key, state)
+	tx.EmitAnonymous(&pb.AlbumChanged{Seq: key.Seq})
 }
 
 func (a album) mayRemove(entry *pb.AlbumEntry) bool {
@@ -270,8 +269,8 @@ func beforeRemove(tx *entity.Tx, req *pb.RemoveRequest) error {
 	return nil
 }
 
-// sweepPage removes a batch of a banned member's items. A batch never spans albums, so one Step sends at
-// most maxRemovalRequests notices.
+// sweepPage removes a batch of a banned member's items. A batch never spans albums, so one Step emits one
+// event.
 func sweepPage(tx *entity.Tx, req *pb.SweepAlbumsRequest) (*pb.SweepAlbumsResponse, error) {
 	var refs []string
 	last, looked, removed := pb.AlbumEntryKey{Seq: req.Seq, Id: req.ItemId}, 0, 0
@@ -283,7 +282,6 @@ func sweepPage(tx *entity.Tx, req *pb.SweepAlbumsRequest) (*pb.SweepAlbumsRespon
 		}
 		if last = key; entry.By == req.Member {
 			refs, removed = append(refs, deleteEntry(tx, key, entry)...), removed+1
-			closeRequests(tx, key, pb.RemovalRequest_REMOVED)
 		}
 	}
 	if removed > 0 {
@@ -293,11 +291,8 @@ func sweepPage(tx *entity.Tx, req *pb.SweepAlbumsRequest) (*pb.SweepAlbumsRespon
 	return &pb.SweepAlbumsResponse{}, nil
 }
 
-// deleteEntry deletes an item and its timer, and returns the file refs to release.
+// deleteEntry deletes an item, and returns the file refs to release.
 func deleteEntry(tx *entity.Tx, key pb.AlbumEntryKey, entry *pb.AlbumEntry) []string {
 	conversation.AlbumEntries.Delete(tx, key)
-	if entry.RemovalRequestedAt != 0 {
-		tx.CancelTimer(key.AppendTo(nil), &pb.ExpireRemovalRequestsRequest{})
-	}
 	return files(entry)
 }

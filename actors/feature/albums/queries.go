@@ -107,11 +107,11 @@ func (a album) view(v *entity.View) (view *pb.AlbumView, looked int) {
 	all, others := a.rows(v), a.SeesOthers()
 	var shown []item
 	for _, one := range slices.Backward(all) {
-		if one.RemovalRequestedAt != 0 && a.canResolve(one.AlbumEntry) {
+		if a.showsPendingRemoval(one.AlbumEntry) {
 			view.PendingRemoval++
 		}
 		switch {
-		case one.Hidden || !others && !a.IsUploader(one.AlbumEntry):
+		case one.HiddenBy != 0 || !others && !a.IsUploader(one.AlbumEntry):
 		case one.id == a.CoverId:
 			shown = slices.Insert(shown, 0, one)
 		default:
@@ -125,13 +125,7 @@ func (a album) view(v *entity.View) (view *pb.AlbumView, looked int) {
 			view.Preview = append(view.Preview, a.show(v, one))
 		}
 	}
-	looked = len(all) + previewAmong
-	for key, request := range removalRequests.Scan(v, pb.RemovalRequestBySeq(a.post.Seq)) {
-		if looked++; request.UserId == v.Caller().User {
-			view.RemovalRequests = append(view.RemovalRequests, outcome(key.Id, request, all))
-		}
-	}
-	return view, looked
+	return view, len(all) + previewAmong
 }
 
 func items(v *entity.View, req *pb.AlbumItemsRequest) (*pb.AlbumItemsResponse, error) {
@@ -147,7 +141,7 @@ func items(v *entity.View, req *pb.AlbumItemsRequest) (*pb.AlbumItemsResponse, e
 	entries := conversation.AlbumEntries.ScanAfter(v, pb.AlbumEntryBySeq(req.Seq), pb.AlbumEntryKey{Seq: req.Seq, Id: after})
 	for key, entry := range entity.ReadAhead(v, entries, limit, maxItems, func(_ pb.AlbumEntryKey, entry *pb.AlbumEntry) { a.Prefetch(entry) }) {
 		more := a.reader.QueryCount() < maxVisibilityChecks
-		if req.PendingRemoval && (entry.RemovalRequestedAt == 0 || !a.canResolve(entry)) || more && !a.Sees(entry) {
+		if req.PendingRemoval && !a.showsPendingRemoval(entry) || more && !a.Sees(entry) {
 			continue
 		}
 		if !more || len(resp.Items) == limit || bytes > entity.MaxPageBytes/2 {
@@ -162,11 +156,8 @@ func items(v *entity.View, req *pb.AlbumItemsRequest) (*pb.AlbumItemsResponse, e
 
 // show converts an item to its API form. It does not check visibility.
 func (a album) show(v *entity.View, one item) *pb.AlbumItemView {
-	view := &pb.AlbumItemView{
-		Id: one.id, Item: one.Item, Caption: one.Caption, By: conversation.Name(v, one.By), At: one.At, MayRemove: a.mayRemove(one.AlbumEntry),
+	return &pb.AlbumItemView{
+		Id: one.id, Item: one.Item, Caption: one.Caption, By: conversation.Name(v, one.By), At: one.At,
+		MayRemove: a.mayRemove(one.AlbumEntry), Hidden: one.HiddenBy != 0,
 	}
-	if one.RemovalRequestedAt != 0 && a.canResolve(one.AlbumEntry) {
-		view.RemovalDeadline, view.Hidden = v.CorrectedTime(one.RemovalRequestedAt).Add(removalRequestTimeout.Of(v)).UnixMilli(), one.Hidden
-	}
-	return view
 }

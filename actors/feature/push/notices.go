@@ -86,7 +86,6 @@ func activityPhrase(v entity.Viewer, row *pb.PostNotice, since int64) string {
 		pb.PostNotice_TOMORROW:             "Event starts tomorrow",
 		pb.PostNotice_IN_AN_HOUR:           "Event starts in an hour",
 		pb.PostNotice_REMOVAL_REQUESTED:    "Photo removal request",
-		pb.PostNotice_REMOVAL_DECIDED:      "Update on your removal request",
 		pb.PostNotice_ASKED_TO_JOIN:        "New join request",
 		pb.PostNotice_REPORTED:             "New report to review",
 		pb.PostNotice_DISSOLVED:            "One of your tribes was deleted",

@@ -82,7 +82,7 @@ function takeBack() {
   const choice = { reclaim: true };
   show({
     title: strings.takeBack,
-    says: `${strings.useOldest} ${strings.secureFirst}\n\n${strings.takeBackSays}`,
+    says: `${strings.useOldest} ${strings.secureFirst}\n\n${strings.takeBackSays}\n\n${strings.askSupport}`,
     fields: [[names(), 'name']],
     main: [t.continue, (name) => onward(name, choice), 'bad'],
     others: [...services(choice), back()],

@@ -190,8 +190,8 @@ function ItemActions({ album, of }: { album: Album; of: AlbumItemView }) {
     </button>
   );
   const requestRemoval = () =>
-    void enqueue('Albums.RequestRemoval', which).then(({ removal_request: removal }) => {
-      lastError.value = removal?.hidden ? strings.hiddenNow : strings.outcomes.WAITING;
+    void enqueue('Reports.Send', { ...which, reason: 'PRIVACY' }).then(() => {
+      lastError.value = strings.removalSent;
     }, withoutToast);
   return (
     <p class="acts deeds">
@@ -216,8 +216,7 @@ function ItemActions({ album, of }: { album: Album; of: AlbumItemView }) {
         ? action('bin', strings.remove, () =>
             confirm(strings.removeAsk, strings.removeSays, strings.remove, () => void enqueue('Albums.Remove', which)),
           )
-        : !album.removal_requests?.some((p) => p.item_id === of.id) &&
-          action('eye', strings.requestRemoval, () =>
+        : action('eye', strings.requestRemoval, () =>
             agree(strings.removalTitle, strings.removalHint, strings.removalButton, requestRemoval),
           )}
       {of.by !== me.value && action('flag', t.report, () => report(which, Boolean(album.page_of)))}

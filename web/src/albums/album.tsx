@@ -1,7 +1,7 @@
 // Renders an album post: a short preview in post lists, and the full grid when the post is open.
 
 import { call } from '../api/socket.ts';
-import type { AlbumItemView, OwnRemovalRequest, PostItem } from '../api/types.gen.ts';
+import type { AlbumItemView, PostItem } from '../api/types.gen.ts';
 import { openFilePicker } from '../files/picker.ts';
 import { uploadProgress } from '../files/common.tsx';
 import { cancel } from '../files/send.ts';
@@ -114,9 +114,6 @@ function FullAlbum({ album }: { album: Album }) {
   return (
     <>
       {album.pending_removal ? <RemovalRequests album={album} /> : null}
-      {album.removal_requests?.map((removal) => (
-        <RemovalStatus key={removal.item_id} removal={removal} />
-      ))}
       {shown.length > 0 && (
         <div class="prints">
           {shown.map((one) => (
@@ -133,49 +130,23 @@ function FullAlbum({ album }: { album: Album }) {
   );
 }
 
-/**
- * RemovalRequests lists the photos with pending removal requests, so the uploader or a moderator can
- * remove or keep each one.
- */
+/** RemovalRequests lists the hidden photos, so that the uploader or a moderator can remove them right away. */
 function RemovalRequests({ album }: { album: Album }) {
   const { conversation_id, seq } = album;
-  const answer =
-    (method: 'Albums.Remove' | 'Albums.DeclineRemoval', { id }: AlbumItemView) =>
-    () =>
-      void enqueue(method, { conversation_id, seq, item_id: id! });
   return (
     <>
       {useItems(album, true).list?.items.map((one) => (
         <div key={one.id} class="notice warn plea" role="group" aria-label={strings.removalRequests(1)}>
           <Thumbnail album={album} of={one} />
-          <p>{one.hidden ? strings.hiddenUntil(formatFutureTime(one.removal_deadline!)) : strings.stillShown}</p>
+          <p>{strings.hiddenForReview}</p>
           <p class="acts">
-            <button class="button little main" onClick={answer('Albums.Remove', one)}>
+            <button class="button little main" onClick={() => void enqueue('Albums.Remove', { conversation_id, seq, item_id: one.id! })}>
               {strings.remove}
-            </button>
-            <button class="button little" onClick={answer('Albums.DeclineRemoval', one)}>
-              {strings.keep}
             </button>
           </p>
         </div>
       ))}
     </>
-  );
-}
-
-function RemovalStatus({ removal: { state = 'WAITING', hidden, at } }: { removal: OwnRemovalRequest }) {
-  const icon = ({ WAITING: 'clock', REMOVED: 'check', LAPSED: 'check', KEPT: 'eye', UNANSWERED: 'eye' } as const)[
-    state
-  ];
-  return (
-    <p class="notice" role="status">
-      <Icon name={icon} />
-      <span class="grow">
-        <b>{strings.yourRemovalRequest(formatShortTime(at!))}</b>
-        <br />
-        {hidden ? strings.hiddenNow : strings.outcomes[state]}
-      </span>
-    </p>
   );
 }
 

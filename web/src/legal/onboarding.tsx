@@ -9,6 +9,7 @@ import { randomId } from '../api/session.ts';
 import type { GetTermsResponse } from '../api/types.gen.ts';
 import { signOut } from '../profiles/storage.tsx';
 import { language, formatDateTime, t } from '../i18n/all.ts';
+import { Lazy } from '../ui/lazy.tsx';
 import { DataExportOverHttp } from './data-export.tsx';
 import { AcceptTerms } from './terms.tsx';
 import { strings } from './strings.ts';
@@ -113,6 +114,7 @@ export function RequiredSteps() {
         <>
           <h1>{strings.tooYoung}</h1>
           <p class="soft">{step.until > 0 && strings.askAgain(formatDateTime(step.until))}</p>
+          <Lazy load={() => import('../cases/help.tsx')} what="Help" props={{}} />
           {runBy}
         </>
       )}

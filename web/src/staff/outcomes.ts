@@ -1,6 +1,7 @@
 // The decision form of each outcome. The server decides which outcomes a case offers.
 
 import type { ComponentType } from 'preact';
+import { CorrectAgeFields, EraseUnderageFields, RestoreAccessFields } from '../account-cases/forms.tsx';
 import type { Case, CaseDecision, CaseDecisionOutcome } from '../api/types.gen.ts';
 import type { OutcomeDetailsProps, OutcomeFieldsProps } from '../cases/types.ts';
 
@@ -22,7 +23,9 @@ export const outcomes: Partial<Record<CaseDecisionOutcome, OutcomeForm>> = {
   UPHOLD: { key: 'u' },
   LIFT: { key: 'l' },
 
-  CORRECT_AGE: { key: 'g' },
+  CORRECT_AGE: { key: 'g', Fields: CorrectAgeFields },
+  ERASE_UNDERAGE: { key: 'u', destructive: true, Fields: EraseUnderageFields },
+  RESTORE_ACCESS: { key: 'o', destructive: true, Fields: RestoreAccessFields },
 
   ANSWER: { key: 'a' },
   REFUSE: { key: 'f' },

@@ -1,5 +1,6 @@
 import type { ComponentType } from 'preact';
+import { ProposedRestore } from '../account-cases/forms.tsx';
 import type { CasePanelProps } from '../cases/types.ts';
 
 /** panels follow the history in a reviewer's view of a case. A panel returns null if it does not apply. */
-export const panels: ComponentType<CasePanelProps>[] = [];
+export const panels: ComponentType<CasePanelProps>[] = [ProposedRestore];

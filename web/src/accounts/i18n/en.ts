@@ -122,6 +122,7 @@ export const en = {
   takeBack: 'Recover account',
   takeItBack: 'Recover',
   takeBackAccount: (when: string) => `Recover account linked ${when}`,
+  askSupport: 'Can’t use that method? Create a new account, and contact support from its settings.',
   useOldest:
     'Use your oldest email, phone number or linked account, even if it was removed. If none is at least a week old, use your username.',
   takeBackSays:

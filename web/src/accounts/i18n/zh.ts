@@ -113,6 +113,7 @@ export const zh: Strings = {
   takeBack: '找回账号',
   takeItBack: '找回',
   takeBackAccount: (when: string) => `找回 ${when} 绑定的账号`,
+  askSupport: '无法使用该方式？请注册新账号，并在设置中联系客服。',
   useOldest: '请使用最早绑定的邮箱、手机号或第三方账号，已解绑的也可以。如果绑定均不满一周，请输入用户名。',
   takeBackSays: '所有其他设备都将退出，所有其他登录方式都将被移除。在新设备上可能需要一天。',
   whatStays: (name: string) => `将保留：${name}。`,

@@ -31,27 +31,15 @@ export const en = {
 
   requestRemoval: 'Request removal',
   removalTitle: 'Are you in this photo?',
-  removalHint:
-    'Send an anonymous removal request to the uploader and the moderators. The photo is usually hidden until they decide. You’ll be notified of the result.',
+  removalHint: 'Ask the moderators to remove it. The photo is usually hidden until they decide, and the uploader isn’t told who asked.',
   removalButton: 'Send request',
   removalRequests: plural('en', {
     one: 'Removal requested for # photo',
     other: 'Removal requested for # photos',
   }),
   answer: 'Review',
-  hiddenUntil: (when: string) =>
-    `Someone says they’re in this photo. It’s hidden and will be removed unless you respond by ${when}.`,
-  stillShown: 'Someone says they’re in this photo. It stays visible unless you remove it.',
-  keep: 'Keep photo',
-  yourRemovalRequest: (when: string) => `Your request (${when})`,
-  hiddenNow: 'The photo is hidden until your request is reviewed.',
-  outcomes: {
-    WAITING: 'Request pending. The photo is still visible because too many others are already hidden.',
-    REMOVED: 'The photo was removed.',
-    LAPSED: 'No one responded, so the photo was removed.',
-    KEPT: 'Request declined. You can still report the photo.',
-    UNANSWERED: 'No one responded, and the photo wasn’t removed. You can still report it.',
-  },
+  hiddenForReview: 'Someone says they’re in this photo. It’s hidden until a moderator decides.',
+  removalSent: 'Request sent. You’ll see the result in Help and support.',
 };
 
 export type Strings = typeof en;

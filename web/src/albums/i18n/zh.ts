@@ -30,20 +30,10 @@ export const zh: Strings = {
 
   requestRemoval: '申请移除',
   removalTitle: '照片中有你吗？',
-  removalHint: '将匿名向上传者和管理员申请移除。处理期间照片通常会被隐藏，结果会通知你。',
+  removalHint: '向管理员申请移除。处理期间照片通常会被隐藏，上传者不会知道申请人是谁。',
   removalButton: '提交申请',
   removalRequests: plural('zh', { other: '# 张照片被申请移除' }),
   answer: '处理',
-  hiddenUntil: (when) => `有人称自己在照片中。照片已隐藏，若未处理，将于${when}移除。`,
-  stillShown: '有人称自己在照片中。如不移除，照片将继续显示。',
-  keep: '保留',
-  yourRemovalRequest: (when) => `你的申请（${when}）`,
-  hiddenNow: '照片已隐藏，等待处理。',
-  outcomes: {
-    WAITING: '等待处理。因隐藏的照片过多，此照片暂时仍可见。',
-    REMOVED: '照片已移除。',
-    LAPSED: '逾期未处理，照片已移除。',
-    KEPT: '申请被拒绝。你仍可举报此照片。',
-    UNANSWERED: '逾期未处理，照片未移除。你仍可举报。',
-  },
+  hiddenForReview: '有人称自己在照片中。照片已隐藏，等待管理员处理。',
+  removalSent: '申请已提交，可在帮助与支持中查看结果。',
 };

@@ -44,6 +44,7 @@ export const en = {
     DISMISS: 'No action taken',
     REMOVE: 'Content removed',
     SANCTION: 'Action taken',
+    RESTORE_ACCESS: 'Access restored',
     CORRECT_AGE: 'Date of birth corrected',
     UPHOLD: 'Appeal declined',
     LIFT: 'Appeal accepted',
@@ -58,7 +59,7 @@ export const en = {
 
   // Help and support
   contact: 'Contact support',
-  contactHint: 'Ask a question or tell us about a problem',
+  contactHint: 'Ask a question, correct your date of birth, or get a lost account back',
   ownCases: 'Your reports and requests',
   noCases: 'When you report something or contact us, you can follow it here.',
   howCanWeHelp: 'How can we help?',

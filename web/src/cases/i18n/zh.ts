@@ -44,6 +44,7 @@ export const zh: Strings = {
     DISMISS: '未采取措施',
     REMOVE: '内容已删除',
     SANCTION: '已采取措施',
+    RESTORE_ACCESS: '已恢复访问',
     CORRECT_AGE: '出生日期已更正',
     UPHOLD: '申诉未通过',
     LIFT: '申诉已通过',
@@ -58,7 +59,7 @@ export const zh: Strings = {
 
   // Help and support
   contact: '联系客服',
-  contactHint: '咨询或反馈问题',
+  contactHint: '咨询问题、更正出生日期或找回账号',
   ownCases: '你的举报和请求',
   noCases: '提交举报或联系我们后，可在这里查看进度。',
   howCanWeHelp: '需要什么帮助？',

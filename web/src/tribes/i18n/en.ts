@@ -296,7 +296,6 @@ export const en = {
     TOMORROW: 'Reminder: 1 day to go',
     IN_AN_HOUR: 'Reminder: 1 hour to go',
     REMOVAL_REQUESTED: 'Photo removal request',
-    REMOVAL_DECIDED: 'Update on your removal request',
     ASKED_TO_JOIN: 'New join request',
     REPORTED: 'New report to review',
     DISSOLVED: 'Tribe deleted',

@@ -288,7 +288,6 @@ export const ru: Strings = {
     TOMORROW: 'Напоминание за день',
     IN_AN_HOUR: 'Напоминание за час',
     REMOVAL_REQUESTED: 'Запрос на удаление фото',
-    REMOVAL_DECIDED: 'Запрос на удаление фото закрыт',
     ASKED_TO_JOIN: 'Заявка на вступление',
     REPORTED: 'Новая жалоба',
     DISSOLVED: 'Племя удалено',

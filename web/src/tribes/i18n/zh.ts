@@ -286,7 +286,6 @@ export const zh: Strings = {
     TOMORROW: '提醒：活动 1 天后开始',
     IN_AN_HOUR: '提醒：活动 1 小时后开始',
     REMOVAL_REQUESTED: '有人申请移除照片',
-    REMOVAL_DECIDED: '照片移除申请已有结果',
     ASKED_TO_JOIN: '有人申请加入',
     REPORTED: '有新举报待处理',
     DISSOLVED: '部落已解散',
