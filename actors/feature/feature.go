@@ -7,6 +7,7 @@ import (
 	"kith/actors/feature/ages"
 	"kith/actors/feature/albums"
 	"kith/actors/feature/assistants"
+	"kith/actors/feature/automod"
 	"kith/actors/feature/backend"
 	"kith/actors/feature/browsing"
 	"kith/actors/feature/cases"
@@ -49,6 +50,7 @@ import (
 	"kith/actors/feature/reactions"
 	"kith/actors/feature/receipts"
 	"kith/actors/feature/reminders"
+	"kith/actors/feature/reports"
 	"kith/actors/feature/rooms"
 	"kith/actors/feature/sanctions"
 	"kith/actors/feature/saved"
@@ -85,6 +87,7 @@ var All = []entity.Feature{
 	channels.Feature,
 	pages.Feature,
 	tribes.Feature,
+	reports.Feature,
 	messages.Feature,
 	keys.Feature,
 	encryption.Feature,
@@ -130,4 +133,5 @@ var All = []entity.Feature{
 	places.Feature,
 	nearby.Feature,
 	assistants.Feature,
+	automod.Feature,
 }

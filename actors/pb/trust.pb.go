@@ -748,7 +748,7 @@ type CaseSubject struct {
 	Type           CaseSubject_Type       `protobuf:"varint,1,opt,name=type,proto3,enum=kith.v1.CaseSubject_Type" json:"type,omitempty"`
 	ConversationId uint64                 `protobuf:"varint,2,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // The reported conversation, or the one that contains the item.
 	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
-	ItemId         uint64                 `protobuf:"varint,4,opt,name=item_id,json=itemId,proto3" json:"item_id,omitempty"`       // For an album item, its ID.
+	ItemId         uint64                 `protobuf:"varint,4,opt,name=item_id,json=itemId,proto3" json:"item_id,omitempty"`       // For an album item, its ID. For a message that the server does not store, a hash.
 	EditedAt       int64                  `protobuf:"varint,5,opt,name=edited_at,json=editedAt,proto3" json:"edited_at,omitempty"` // When the item was last edited, in Unix milliseconds. Each version has its own case.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -937,13 +937,15 @@ func (x *CaseEntry) GetDecision() *CaseDecision {
 	return nil
 }
 
-// Evidence is a copy of reported content. It remains when the original is edited or deleted.
+// Evidence is a copy of reported content. It remains when the original is edited or deleted. To download
+// its files, pass `case_id`.
 type Evidence struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Content       *Content               `protobuf:"bytes,1,opt,name=content,proto3" json:"content,omitempty"`              // A profile or a conversation's description is represented as a post.
 	SentAt        int64                  `protobuf:"varint,2,opt,name=sent_at,json=sentAt,proto3" json:"sent_at,omitempty"` // Unix milliseconds.
 	Context       bool                   `protobuf:"varint,3,opt,name=context,proto3" json:"context,omitempty"`             // Whether it is an earlier message, not the reported one.
 	Unverified    bool                   `protobuf:"varint,4,opt,name=unverified,proto3" json:"unverified,omitempty"`       // Whether the reporter supplied the content, and the server could not verify it.
+	Forwarded     bool                   `protobuf:"varint,40,opt,name=forwarded,proto3" json:"forwarded,omitempty"`        // Whether the entry's author forwarded the content from another message.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1002,6 +1004,13 @@ func (x *Evidence) GetContext() bool {
 func (x *Evidence) GetUnverified() bool {
 	if x != nil {
 		return x.Unverified
+	}
+	return false
+}
+
+func (x *Evidence) GetForwarded() bool {
+	if x != nil {
+		return x.Forwarded
 	}
 	return false
 }
@@ -1422,14 +1431,15 @@ const file_actors_trust_trust_proto_rawDesc = "" +
 	"\tREJECTION\x10\b\x12\b\n" +
 	"\x04MOVE\x10\t\x12\r\n" +
 	"\tEXTENSION\x10\n" +
-	":\x87\x01\x9a\xb5\x18\x82\x01\b\x81\a\x1aato handle reports, appeals and requests; a case under staff review outlives the accounts involved*\x05cases0\x01@\x01J\x01\x06R\x03seqX\x01j\x05party\"\x89\x01\n" +
+	":\x87\x01\x9a\xb5\x18\x82\x01\b\x81\a\x1aato handle reports, appeals and requests; a case under staff review outlives the accounts involved*\x05cases0\x01@\x01J\x01\x06R\x03seqX\x01j\x05party\"\xa7\x01\n" +
 	"\bEvidence\x12*\n" +
 	"\acontent\x18\x01 \x01(\v2\x10.kith.v1.ContentR\acontent\x12\x17\n" +
 	"\asent_at\x18\x02 \x01(\x03R\x06sentAt\x12\x18\n" +
 	"\acontext\x18\x03 \x01(\bR\acontext\x12\x1e\n" +
 	"\n" +
 	"unverified\x18\x04 \x01(\bR\n" +
-	"unverified\"\xb1\x04\n" +
+	"unverified\x12\x1c\n" +
+	"\tforwarded\x18( \x01(\bR\tforwarded\"\xb1\x04\n" +
 	"\fCaseDecision\x127\n" +
 	"\aoutcome\x18\x01 \x01(\x0e2\x1d.kith.v1.CaseDecision.OutcomeR\aoutcome\x12\x1c\n" +
 	"\tstatement\x18\x02 \x01(\tR\tstatement\x12\x1d\n" +
@@ -1485,8 +1495,46 @@ const file_actors_trust_trust_proto_rawDesc = "" +
 	"\x05Level\x12\x15\n" +
 	"\x11LEVEL_UNSPECIFIED\x10\x00\x12\f\n" +
 	"\bDUE_SOON\x10\x01\x12\v\n" +
-	"\aOVERDUE\x10\x02:\r\x92\xb5\x18\t\b\x81\b\x10\x02\x18\x01 \x01B\x8e\x05\xaa\xb6\x18\xc1\x03\n" +
-	"ato handle reports, appeals and requests; a case under staff review outlives the accounts involved\x1a\xf6\x01чтобы рассматривать жалобы, апелляции и запросы; обращение, которое рассматривают сотрудники, сохраняется и после удаления аккаунтов\"c处理举报、申诉和请求；工作人员审核中的工单在相关账号注销后仍会保留\xaa\xb6\x18K\n" +
+	"\aOVERDUE\x10\x02:\r\x92\xb5\x18\t\b\x81\b\x10\x02\x18\x01 \x01B\xe8\x11\xaa\xb6\x18\xc1\x03\n" +
+	"ato handle reports, appeals and requests; a case under staff review outlives the accounts involved\x1a\xf6\x01чтобы рассматривать жалобы, апелляции и запросы; обращение, которое рассматривают сотрудники, сохраняется и после удаления аккаунтов\"c处理举报、申诉和请求；工作人员审核中的工单在相关账号注销后仍会保留\xaa\xb6\x18$\n" +
+	"\x06appeal\x1a\x12апелляция\"\x06申诉\xaa\xb6\x18$\n" +
+	"\aauditor\x1a\x0eаудитор\"\t审计员\xaa\xb6\x18#\n" +
+	"\x05cases\x1a\x12обращения\"\x06工单\xaa\xb6\x18D\n" +
+	"\vcorrect age\x1a'исправление возраста\"\f更正年龄\xaa\xb6\x18)\n" +
+	"\acorrect\x1a\x16исправление\"\x06更正\xaa\xb6\x18\"\n" +
+	"\bdecision\x1a\x0eрешение\"\x06决定\xaa\xb6\x18&\n" +
+	"\bdisclose\x1a\x12раскрытие\"\x06披露\xaa\xb6\x18&\n" +
+	"\adismiss\x1a\rбез мер\"\f不予处理\xaa\xb6\x18!\n" +
+	"\x05erase\x1a\x10стирание\"\x06清除\xaa\xb6\x180\n" +
+	"\bevidence\x1a\x1cдоказательство\"\x06证据\xaa\xb6\x18\"\n" +
+	"\x06export\x1a\x10выгрузка\"\x06导出\xaa\xb6\x18'\n" +
+	"\textension\x1a\x12продление\"\x06延期\xaa\xb6\x186\n" +
+	"\tfalse age\x1a\x1bложный возраст\"\f虚假年龄\xaa\xb6\x181\n" +
+	"\x04hold\x1a!сохранение данных\"\x06保全\xaa\xb6\x18*\n" +
+	"\bincident\x1a\x10инцидент\"\f安全事件\xaa\xb6\x182\n" +
+	"\x05legal\x1a\x1bзапрос властей\"\f法律命令\xaa\xb6\x18\x1c\n" +
+	"\x04lift\x1a\fотмена\"\x06撤销\xaa\xb6\x18*\n" +
+	"\tmoderator\x1a\x12модератор\"\t审核员\xaa\xb6\x18 \n" +
+	"\x04move\x1a\x10передача\"\x06转交\xaa\xb6\x18\x1e\n" +
+	"\x04note\x1a\x0eзаметка\"\x06备注\xaa\xb6\x18(\n" +
+	"\x06notify\x1a\x16уведомление\"\x06通知\xaa\xb6\x18%\n" +
+	"\aoutcome\x1a\x12результат\"\x06结果\xaa\xb6\x18G\n" +
+	"\bproposal\x1a'предложенное решение\"\x12待批准的决定\xaa\xb6\x18\x1c\n" +
+	"\x06refuse\x1a\n" +
+	"отказ\"\x06拒绝\xaa\xb6\x18)\n" +
+	"\trejection\x1a\x14отклонение\"\x06驳回\xaa\xb6\x18\"\n" +
+	"\x06remove\x1a\x10удаление\"\x06移除\xaa\xb6\x18\x1b\n" +
+	"\x05reply\x1a\n" +
+	"ответ\"\x06回复\xaa\xb6\x18\x1e\n" +
+	"\x06report\x1a\fжалоба\"\x06举报\xaa\xb6\x18C\n" +
+	"\brestrict\x1a)ограничение обработки\"\f限制处理\xaa\xb6\x184\n" +
+	"\x06rights\x1a\x1cправа на данные\"\f数据权利\xaa\xb6\x18\"\n" +
+	"\bsanction\x1a\x0eсанкция\"\x06处罚\xaa\xb6\x18/\n" +
+	"\bscraping\x1a\x15сбор данных\"\f抓取数据\xaa\xb6\x18!\n" +
+	"\asubject\x1a\x0eпредмет\"\x06对象\xaa\xb6\x18%\n" +
+	"\asupport\x1a\x12поддержка\"\x06客服\xaa\xb6\x189\n" +
+	"\x06uphold\x1a\x1eоставлено в силе\"\x0f维持原决定\xaa\xb6\x18(\n" +
+	"\x04user\x1a\x18пользователь\"\x06用户\xaa\xb6\x18K\n" +
 	"\x0erestore access\x1a+восстановление доступа\"\f恢复访问\xaa\xb6\x18e\n" +
 	"\x0eerase underage\x1a<удаление аккаунта из-за возраста\"\x15因年龄不足注销Z\x0ekith/actors/pbb\x06proto3"
 
