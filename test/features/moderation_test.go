@@ -291,8 +291,8 @@ func TestModeration_NoticesDoNotDependOnBlocks(t *testing.T) {
 			g.Block(owner, visitor)
 		}
 		g.sendReport(visitor, &pb.SendReportRequest{ConversationId: g.tribe, Seq: g.seq})
-		if err := g.requestRemoval(visitor, 1); err != nil || len(g.cases(owner, g.tribe)) != 1 {
-			t.Fatalf("%v, and the cases %v; want one", err, g.cases(owner, g.tribe))
+		if err := g.requestRemoval(visitor, 1); err != nil || len(g.cases(owner, g.tribe)) != 2 {
+			t.Fatalf("%v, and the cases %v; want two", err, g.cases(owner, g.tribe))
 		}
 		for _, n := range g.notices(owner) {
 			why = append(why, n.Why)

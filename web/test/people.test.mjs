@@ -5,6 +5,7 @@ import { sampleImage } from './samples.mjs';
 import { Server } from './server.mjs';
 import { browserTest } from './browser-test.mjs';
 import { shared, until, Fixture } from './fixture.mjs';
+import { approve, decide, openCase } from './staff-actions.mjs';
 
 /** audience returns for whom somebody's rule allows an act, as the server has it. */
 const audience = async (person, act) => (await person.call('Privacy.Get')).settings.find((s) => s.act === act).audience;
@@ -100,9 +101,9 @@ browserTest('friends get a star and tags, which sort them on every device', asyn
   await until(['Bob'], listed);
 });
 
-browserTest('a child who has given a wrong date is reported, frozen, and erased by the operator', async () => {
+browserTest('staff correct a mistyped age, and erase a reported child', async () => {
   const server = await Server.start(
-    ...['ask_age=true', 'min_age=13', 'min_age_by_country=true', 'age_reports_to_freeze=1'].map(
+    ...['ask_age=true', 'min_age=13', 'min_age_by_country=true'].map(
       (s) => `tenants.demo.policy.${s}`,
     ),
     'tenants.demo.run_by=help@harbour.example',
@@ -122,36 +123,36 @@ browserTest('a child who has given a wrong date is reported, frozen, and erased 
     return page;
   };
   try {
-    await (await born('uwe', 14, 'Germany'))
-      .getByRole('heading', { name: 'You’re too young to use this server' })
-      .waitFor();
-    const [kid, mum] = [await born('kid', 30, 'Spain'), await born('mum', 40, 'Spain')];
-    for (const page of [kid, mum]) await page.getByRole('heading', { name: 'No chats yet' }).waitFor();
-    await server.call(server.token('kid', 'another'), 'Contacts.Save', { user_id: 'mum', first_name: 'Mum' });
-    await mum.evaluate(() => {
-      location.hash = '#/people/kid';
-    });
-    await mum.getByRole('button', { name: 'Report as underage' }).click();
-    await mum.getByRole('textbox', { name: 'How do you know?' }).fill('This is my child, who is eleven');
-    await mum.keyboard.press('Enter');
-    await mum.getByText('Your report was sent').waitFor();
-    await kid.getByRole('heading', { name: 'Your age is under review' }).waitFor();
-    await kid.getByText('help@harbour.example').waitFor();
+    const call = (id, method, body) => server.call(server.token(id, 'another'), method, body);
+    const [uwe, mia, max] = [await born('uwe', 14, 'Germany'), await born('mia', 40, 'Spain'), await born('max', 40, 'Spain')];
+    for (const page of [mia, max]) await page.getByRole('heading', { name: 'No chats yet' }).waitFor();
+    for (const id of ['mia', 'max']) server.runCommand('staff', 'add', id, 'moderator', 'support');
 
-    const operator = await open(server.runCommand('console'));
-    await operator.getByRole('link', { name: 'may be underage' }).click();
-    await operator.getByRole('row', { name: 'kid Frozen' }).getByRole('link').click();
-    await operator.getByText('This is my child, who is eleven').waitFor();
-    await operator.getByRole('button', { name: 'Erase as underage' }).click();
-    await operator.getByRole('textbox').fill(`${new Date().getFullYear() - 11}-01-01`);
-    await operator.keyboard.press('Enter');
+    await uwe.getByRole('heading', { name: 'You’re too young to use this server' }).waitFor();
+    await uwe.getByText('help@harbour.example').waitFor();
+    await uwe.getByRole('button', { name: 'Contact support' }).click();
+    await uwe.getByRole('dialog').getByRole('textbox').fill('I mistyped the year');
+    await uwe.getByRole('dialog').getByRole('button', { name: 'Send' }).click();
+    await until(1, async () => (await call('uwe', 'Cases.Mine', {})).cases?.length);
+    const case_id = (await call('uwe', 'Cases.Mine', {})).cases[0].id;
+    await call('max', 'Cases.Claim', { case_id });
+    await call('max', 'Cases.Move', { case_id, queue: 'MODERATOR' });
+    await call('kid', 'Ages.Declare', { birth_date: '1990-01-01', country: 'ES' });
+    await openCase(max, 'Moderation');
+    await decide(max, 'Correct age', 'Fixed', (form) => form.getByLabel('Verified date of birth').fill('1990-01-01'));
+    await until('ADULT', async () => (await call('uwe', 'Ages.Get', {})).band);
+
+    await call('uwe', 'Ages.Report', { user_id: 'kid', reason: 'This is my child, who is eleven' });
+    await openCase(mia, 'Moderation');
+    await decide(mia, 'Erase as underage', 'Confirmed', (form) => form.getByText('Declared age: 18 or older').waitFor());
+    await max.reload();
+    await openCase(max, 'Moderation');
+    await approve(max);
     await until(
       true,
       async () =>
-        (await server.call(server.token('mum', 'another'), 'People.Get', { user_ids: ['kid'] })).people[0].gone,
+        (await call('mia', 'People.Get', { user_ids: ['kid'] })).people[0].gone,
     );
-    await operator.getByRole('link', { name: 'Audit log' }).click();
-    await operator.getByRole('row', { name: 'erase an underage user' }).waitFor();
   } finally {
     await Promise.all(pages.map((page) => page.close()));
     await server.stop();
