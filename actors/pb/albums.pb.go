@@ -21,61 +21,6 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-type RemovalRequest_State int32
-
-const (
-	RemovalRequest_WAITING    RemovalRequest_State = 0
-	RemovalRequest_REMOVED    RemovalRequest_State = 1 // A user removed the item.
-	RemovalRequest_KEPT       RemovalRequest_State = 2
-	RemovalRequest_LAPSED     RemovalRequest_State = 3 // The request expired while the item was hidden, so the item was removed.
-	RemovalRequest_UNANSWERED RemovalRequest_State = 4 // The request expired while the item was visible, so the item was kept.
-)
-
-// Enum value maps for RemovalRequest_State.
-var (
-	RemovalRequest_State_name = map[int32]string{
-		0: "WAITING",
-		1: "REMOVED",
-		2: "KEPT",
-		3: "LAPSED",
-		4: "UNANSWERED",
-	}
-	RemovalRequest_State_value = map[string]int32{
-		"WAITING":    0,
-		"REMOVED":    1,
-		"KEPT":       2,
-		"LAPSED":     3,
-		"UNANSWERED": 4,
-	}
-)
-
-func (x RemovalRequest_State) Enum() *RemovalRequest_State {
-	p := new(RemovalRequest_State)
-	*p = x
-	return p
-}
-
-func (x RemovalRequest_State) String() string {
-	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
-}
-
-func (RemovalRequest_State) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_albums_albums_proto_enumTypes[0].Descriptor()
-}
-
-func (RemovalRequest_State) Type() protoreflect.EnumType {
-	return &file_actors_feature_albums_albums_proto_enumTypes[0]
-}
-
-func (x RemovalRequest_State) Number() protoreflect.EnumNumber {
-	return protoreflect.EnumNumber(x)
-}
-
-// Deprecated: Use RemovalRequest_State.Descriptor instead.
-func (RemovalRequest_State) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{34, 0}
-}
-
 // An AlbumView is an album as the caller sees it.
 type AlbumView struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
@@ -90,9 +35,8 @@ type AlbumView struct {
 	Items   uint32           `protobuf:"varint,7,opt,name=items,proto3" json:"items,omitempty"`
 	Preview []*AlbumItemView `protobuf:"bytes,8,rep,name=preview,proto3" json:"preview,omitempty"` // Up to 6 items: the cover, then the newest items.
 	// Whether the caller can add items.
-	MayAdd          bool                 `protobuf:"varint,9,opt,name=may_add,json=mayAdd,proto3" json:"may_add,omitempty"`
-	PendingRemoval  uint32               `protobuf:"varint,10,opt,name=pending_removal,json=pendingRemoval,proto3" json:"pending_removal,omitempty"`   // The number of items with a removal request that the caller can decide.
-	RemovalRequests []*OwnRemovalRequest `protobuf:"bytes,11,rep,name=removal_requests,json=removalRequests,proto3" json:"removal_requests,omitempty"` // The caller's removal requests in this album.
+	MayAdd         bool   `protobuf:"varint,9,opt,name=may_add,json=mayAdd,proto3" json:"may_add,omitempty"`
+	PendingRemoval uint32 `protobuf:"varint,10,opt,name=pending_removal,json=pendingRemoval,proto3" json:"pending_removal,omitempty"` // The number of hidden items that the caller uploaded or moderates.
 	// Whether the album appears on the tribe's public web pages when those are enabled. Clients should warn
 	// users about this before they add items.
 	OnWeb         bool `protobuf:"varint,12,opt,name=on_web,json=onWeb,proto3" json:"on_web,omitempty"`
@@ -200,13 +144,6 @@ func (x *AlbumView) GetPendingRemoval() uint32 {
 	return 0
 }
 
-func (x *AlbumView) GetRemovalRequests() []*OwnRemovalRequest {
-	if x != nil {
-		return x.RemovalRequests
-	}
-	return nil
-}
-
 func (x *AlbumView) GetOnWeb() bool {
 	if x != nil {
 		return x.OnWeb
@@ -216,19 +153,16 @@ func (x *AlbumView) GetOnWeb() bool {
 
 // An AlbumItemView is an image or a video in an album.
 type AlbumItemView struct {
-	state     protoimpl.MessageState `protogen:"open.v1"`
-	Id        uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
-	Item      *Album_Item            `protobuf:"bytes,2,opt,name=item,proto3" json:"item,omitempty"`
-	Caption   string                 `protobuf:"bytes,3,opt,name=caption,proto3" json:"caption,omitempty"`
-	By        string                 `protobuf:"bytes,4,opt,name=by,proto3" json:"by,omitempty"`  // The uploader's user ID.
-	At        int64                  `protobuf:"varint,5,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds.
-	MayRemove bool                   `protobuf:"varint,6,opt,name=may_remove,json=mayRemove,proto3" json:"may_remove,omitempty"`
-	// When the pending removal request expires, in Unix milliseconds. Zero if there is no request or the
-	// caller cannot decide it.
-	RemovalDeadline int64 `protobuf:"varint,7,opt,name=removal_deadline,json=removalDeadline,proto3" json:"removal_deadline,omitempty"`
-	Hidden          bool  `protobuf:"varint,8,opt,name=hidden,proto3" json:"hidden,omitempty"` // Whether the request hides the item. A hidden item is removed at the deadline.
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
+	Item          *Album_Item            `protobuf:"bytes,2,opt,name=item,proto3" json:"item,omitempty"`
+	Caption       string                 `protobuf:"bytes,3,opt,name=caption,proto3" json:"caption,omitempty"`
+	By            string                 `protobuf:"bytes,4,opt,name=by,proto3" json:"by,omitempty"`  // The uploader's user ID.
+	At            int64                  `protobuf:"varint,5,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds.
+	MayRemove     bool                   `protobuf:"varint,6,opt,name=may_remove,json=mayRemove,proto3" json:"may_remove,omitempty"`
+	Hidden        bool                   `protobuf:"varint,8,opt,name=hidden,proto3" json:"hidden,omitempty"` // Whether a removal request hides the item from everyone but its uploader and moderators.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *AlbumItemView) Reset() {
@@ -303,83 +237,7 @@ func (x *AlbumItemView) GetMayRemove() bool {
 	return false
 }
 
-func (x *AlbumItemView) GetRemovalDeadline() int64 {
-	if x != nil {
-		return x.RemovalDeadline
-	}
-	return 0
-}
-
 func (x *AlbumItemView) GetHidden() bool {
-	if x != nil {
-		return x.Hidden
-	}
-	return false
-}
-
-// An OwnRemovalRequest is the status of a removal request that the caller made.
-type OwnRemovalRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	ItemId        uint64                 `protobuf:"varint,1,opt,name=item_id,json=itemId,proto3" json:"item_id,omitempty"`
-	State         RemovalRequest_State   `protobuf:"varint,2,opt,name=state,proto3,enum=kith.v1.RemovalRequest_State" json:"state,omitempty"`
-	At            int64                  `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"`         // Unix milliseconds.
-	Hidden        bool                   `protobuf:"varint,4,opt,name=hidden,proto3" json:"hidden,omitempty"` // Whether the item is hidden while the request is pending.
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *OwnRemovalRequest) Reset() {
-	*x = OwnRemovalRequest{}
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[2]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *OwnRemovalRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*OwnRemovalRequest) ProtoMessage() {}
-
-func (x *OwnRemovalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[2]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use OwnRemovalRequest.ProtoReflect.Descriptor instead.
-func (*OwnRemovalRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{2}
-}
-
-func (x *OwnRemovalRequest) GetItemId() uint64 {
-	if x != nil {
-		return x.ItemId
-	}
-	return 0
-}
-
-func (x *OwnRemovalRequest) GetState() RemovalRequest_State {
-	if x != nil {
-		return x.State
-	}
-	return RemovalRequest_WAITING
-}
-
-func (x *OwnRemovalRequest) GetAt() int64 {
-	if x != nil {
-		return x.At
-	}
-	return 0
-}
-
-func (x *OwnRemovalRequest) GetHidden() bool {
 	if x != nil {
 		return x.Hidden
 	}
@@ -400,7 +258,7 @@ type CreateAlbumRequest struct {
 
 func (x *CreateAlbumRequest) Reset() {
 	*x = CreateAlbumRequest{}
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[3]
+	mi := &file_actors_feature_albums_albums_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -412,7 +270,7 @@ func (x *CreateAlbumRequest) String() string {
 func (*CreateAlbumRequest) ProtoMessage() {}
 
 func (x *CreateAlbumRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[3]
+	mi := &file_actors_feature_albums_albums_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -425,7 +283,7 @@ func (x *CreateAlbumRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateAlbumRequest.ProtoReflect.Descriptor instead.
 func (*CreateAlbumRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *CreateAlbumRequest) GetConversationId() uint64 {
@@ -480,7 +338,7 @@ type CreateAlbumResponse struct {
 
 func (x *CreateAlbumResponse) Reset() {
 	*x = CreateAlbumResponse{}
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[4]
+	mi := &file_actors_feature_albums_albums_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -492,7 +350,7 @@ func (x *CreateAlbumResponse) String() string {
 func (*CreateAlbumResponse) ProtoMessage() {}
 
 func (x *CreateAlbumResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[4]
+	mi := &file_actors_feature_albums_albums_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -505,7 +363,7 @@ func (x *CreateAlbumResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateAlbumResponse.ProtoReflect.Descriptor instead.
 func (*CreateAlbumResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *CreateAlbumResponse) GetSeq() uint64 {
@@ -537,7 +395,7 @@ type ChangeAlbumRequest struct {
 
 func (x *ChangeAlbumRequest) Reset() {
 	*x = ChangeAlbumRequest{}
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[5]
+	mi := &file_actors_feature_albums_albums_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -549,7 +407,7 @@ func (x *ChangeAlbumRequest) String() string {
 func (*ChangeAlbumRequest) ProtoMessage() {}
 
 func (x *ChangeAlbumRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[5]
+	mi := &file_actors_feature_albums_albums_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -562,7 +420,7 @@ func (x *ChangeAlbumRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeAlbumRequest.ProtoReflect.Descriptor instead.
 func (*ChangeAlbumRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *ChangeAlbumRequest) GetConversationId() uint64 {
@@ -615,7 +473,7 @@ type ChangeAlbumResponse struct {
 
 func (x *ChangeAlbumResponse) Reset() {
 	*x = ChangeAlbumResponse{}
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[6]
+	mi := &file_actors_feature_albums_albums_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -627,7 +485,7 @@ func (x *ChangeAlbumResponse) String() string {
 func (*ChangeAlbumResponse) ProtoMessage() {}
 
 func (x *ChangeAlbumResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[6]
+	mi := &file_actors_feature_albums_albums_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -640,7 +498,7 @@ func (x *ChangeAlbumResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeAlbumResponse.ProtoReflect.Descriptor instead.
 func (*ChangeAlbumResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{5}
 }
 
 type ListAlbumsRequest struct {
@@ -655,7 +513,7 @@ type ListAlbumsRequest struct {
 
 func (x *ListAlbumsRequest) Reset() {
 	*x = ListAlbumsRequest{}
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[7]
+	mi := &file_actors_feature_albums_albums_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -667,7 +525,7 @@ func (x *ListAlbumsRequest) String() string {
 func (*ListAlbumsRequest) ProtoMessage() {}
 
 func (x *ListAlbumsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[7]
+	mi := &file_actors_feature_albums_albums_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -680,7 +538,7 @@ func (x *ListAlbumsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAlbumsRequest.ProtoReflect.Descriptor instead.
 func (*ListAlbumsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ListAlbumsRequest) GetConversationId() uint64 {
@@ -723,7 +581,7 @@ type ListAlbumsResponse struct {
 
 func (x *ListAlbumsResponse) Reset() {
 	*x = ListAlbumsResponse{}
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[8]
+	mi := &file_actors_feature_albums_albums_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -735,7 +593,7 @@ func (x *ListAlbumsResponse) String() string {
 func (*ListAlbumsResponse) ProtoMessage() {}
 
 func (x *ListAlbumsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[8]
+	mi := &file_actors_feature_albums_albums_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -748,7 +606,7 @@ func (x *ListAlbumsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAlbumsResponse.ProtoReflect.Descriptor instead.
 func (*ListAlbumsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ListAlbumsResponse) GetAlbums() []*AlbumView {
@@ -775,7 +633,7 @@ type GetAlbumRequest struct {
 
 func (x *GetAlbumRequest) Reset() {
 	*x = GetAlbumRequest{}
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[9]
+	mi := &file_actors_feature_albums_albums_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -787,7 +645,7 @@ func (x *GetAlbumRequest) String() string {
 func (*GetAlbumRequest) ProtoMessage() {}
 
 func (x *GetAlbumRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[9]
+	mi := &file_actors_feature_albums_albums_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -800,7 +658,7 @@ func (x *GetAlbumRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetAlbumRequest.ProtoReflect.Descriptor instead.
 func (*GetAlbumRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *GetAlbumRequest) GetConversationId() uint64 {
@@ -826,7 +684,7 @@ type GetAlbumResponse struct {
 
 func (x *GetAlbumResponse) Reset() {
 	*x = GetAlbumResponse{}
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[10]
+	mi := &file_actors_feature_albums_albums_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -838,7 +696,7 @@ func (x *GetAlbumResponse) String() string {
 func (*GetAlbumResponse) ProtoMessage() {}
 
 func (x *GetAlbumResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[10]
+	mi := &file_actors_feature_albums_albums_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -851,7 +709,7 @@ func (x *GetAlbumResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetAlbumResponse.ProtoReflect.Descriptor instead.
 func (*GetAlbumResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *GetAlbumResponse) GetAlbum() *AlbumView {
@@ -867,14 +725,14 @@ type AlbumItemsRequest struct {
 	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
 	Cursor         string                 `protobuf:"bytes,3,opt,name=cursor,proto3" json:"cursor,omitempty"`                                        // The cursor from the previous response. Omit it for the first page.
 	Limit          uint32                 `protobuf:"varint,4,opt,name=limit,proto3" json:"limit,omitempty"`                                         // The page size. The default and maximum is 60.
-	PendingRemoval bool                   `protobuf:"varint,5,opt,name=pending_removal,json=pendingRemoval,proto3" json:"pending_removal,omitempty"` // Returns only items with a removal request that the caller can decide.
+	PendingRemoval bool                   `protobuf:"varint,5,opt,name=pending_removal,json=pendingRemoval,proto3" json:"pending_removal,omitempty"` // Returns only hidden items that the caller uploaded or moderates.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
 
 func (x *AlbumItemsRequest) Reset() {
 	*x = AlbumItemsRequest{}
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[11]
+	mi := &file_actors_feature_albums_albums_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -886,7 +744,7 @@ func (x *AlbumItemsRequest) String() string {
 func (*AlbumItemsRequest) ProtoMessage() {}
 
 func (x *AlbumItemsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[11]
+	mi := &file_actors_feature_albums_albums_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -899,7 +757,7 @@ func (x *AlbumItemsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlbumItemsRequest.ProtoReflect.Descriptor instead.
 func (*AlbumItemsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *AlbumItemsRequest) GetConversationId() uint64 {
@@ -949,7 +807,7 @@ type AlbumItemsResponse struct {
 
 func (x *AlbumItemsResponse) Reset() {
 	*x = AlbumItemsResponse{}
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[12]
+	mi := &file_actors_feature_albums_albums_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -961,7 +819,7 @@ func (x *AlbumItemsResponse) String() string {
 func (*AlbumItemsResponse) ProtoMessage() {}
 
 func (x *AlbumItemsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[12]
+	mi := &file_actors_feature_albums_albums_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -974,7 +832,7 @@ func (x *AlbumItemsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlbumItemsResponse.ProtoReflect.Descriptor instead.
 func (*AlbumItemsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *AlbumItemsResponse) GetItems() []*AlbumItemView {
@@ -1003,7 +861,7 @@ type AddToAlbumRequest struct {
 
 func (x *AddToAlbumRequest) Reset() {
 	*x = AddToAlbumRequest{}
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[13]
+	mi := &file_actors_feature_albums_albums_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1015,7 +873,7 @@ func (x *AddToAlbumRequest) String() string {
 func (*AddToAlbumRequest) ProtoMessage() {}
 
 func (x *AddToAlbumRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[13]
+	mi := &file_actors_feature_albums_albums_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1028,7 +886,7 @@ func (x *AddToAlbumRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddToAlbumRequest.ProtoReflect.Descriptor instead.
 func (*AddToAlbumRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *AddToAlbumRequest) GetConversationId() uint64 {
@@ -1068,7 +926,7 @@ type AddToAlbumResponse struct {
 
 func (x *AddToAlbumResponse) Reset() {
 	*x = AddToAlbumResponse{}
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[14]
+	mi := &file_actors_feature_albums_albums_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1080,7 +938,7 @@ func (x *AddToAlbumResponse) String() string {
 func (*AddToAlbumResponse) ProtoMessage() {}
 
 func (x *AddToAlbumResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[14]
+	mi := &file_actors_feature_albums_albums_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1093,7 +951,7 @@ func (x *AddToAlbumResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddToAlbumResponse.ProtoReflect.Descriptor instead.
 func (*AddToAlbumResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *AddToAlbumResponse) GetItemIds() []uint64 {
@@ -1116,7 +974,7 @@ type CaptionAlbumItemRequest struct {
 
 func (x *CaptionAlbumItemRequest) Reset() {
 	*x = CaptionAlbumItemRequest{}
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[15]
+	mi := &file_actors_feature_albums_albums_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1128,7 +986,7 @@ func (x *CaptionAlbumItemRequest) String() string {
 func (*CaptionAlbumItemRequest) ProtoMessage() {}
 
 func (x *CaptionAlbumItemRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[15]
+	mi := &file_actors_feature_albums_albums_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1141,7 +999,7 @@ func (x *CaptionAlbumItemRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CaptionAlbumItemRequest.ProtoReflect.Descriptor instead.
 func (*CaptionAlbumItemRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *CaptionAlbumItemRequest) GetConversationId() uint64 {
@@ -1187,7 +1045,7 @@ type CaptionAlbumItemResponse struct {
 
 func (x *CaptionAlbumItemResponse) Reset() {
 	*x = CaptionAlbumItemResponse{}
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[16]
+	mi := &file_actors_feature_albums_albums_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1199,7 +1057,7 @@ func (x *CaptionAlbumItemResponse) String() string {
 func (*CaptionAlbumItemResponse) ProtoMessage() {}
 
 func (x *CaptionAlbumItemResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[16]
+	mi := &file_actors_feature_albums_albums_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1212,7 +1070,7 @@ func (x *CaptionAlbumItemResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CaptionAlbumItemResponse.ProtoReflect.Descriptor instead.
 func (*CaptionAlbumItemResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{15}
 }
 
 type RemoveAlbumItemRequest struct {
@@ -1227,7 +1085,7 @@ type RemoveAlbumItemRequest struct {
 
 func (x *RemoveAlbumItemRequest) Reset() {
 	*x = RemoveAlbumItemRequest{}
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[17]
+	mi := &file_actors_feature_albums_albums_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1239,7 +1097,7 @@ func (x *RemoveAlbumItemRequest) String() string {
 func (*RemoveAlbumItemRequest) ProtoMessage() {}
 
 func (x *RemoveAlbumItemRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[17]
+	mi := &file_actors_feature_albums_albums_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1252,7 +1110,7 @@ func (x *RemoveAlbumItemRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveAlbumItemRequest.ProtoReflect.Descriptor instead.
 func (*RemoveAlbumItemRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *RemoveAlbumItemRequest) GetConversationId() uint64 {
@@ -1291,7 +1149,7 @@ type RemoveAlbumItemResponse struct {
 
 func (x *RemoveAlbumItemResponse) Reset() {
 	*x = RemoveAlbumItemResponse{}
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[18]
+	mi := &file_actors_feature_albums_albums_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1303,7 +1161,7 @@ func (x *RemoveAlbumItemResponse) String() string {
 func (*RemoveAlbumItemResponse) ProtoMessage() {}
 
 func (x *RemoveAlbumItemResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[18]
+	mi := &file_actors_feature_albums_albums_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1316,328 +1174,34 @@ func (x *RemoveAlbumItemResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveAlbumItemResponse.ProtoReflect.Descriptor instead.
 func (*RemoveAlbumItemResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{17}
 }
 
-type RequestRemovalRequest struct {
-	state          protoimpl.MessageState `protogen:"open.v1"`
-	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
-	ItemId         uint64                 `protobuf:"varint,4,opt,name=item_id,json=itemId,proto3" json:"item_id,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
-}
-
-func (x *RequestRemovalRequest) Reset() {
-	*x = RequestRemovalRequest{}
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[19]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *RequestRemovalRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*RequestRemovalRequest) ProtoMessage() {}
-
-func (x *RequestRemovalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[19]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use RequestRemovalRequest.ProtoReflect.Descriptor instead.
-func (*RequestRemovalRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{19}
-}
-
-func (x *RequestRemovalRequest) GetConversationId() uint64 {
-	if x != nil {
-		return x.ConversationId
-	}
-	return 0
-}
-
-func (x *RequestRemovalRequest) GetRequestId() string {
-	if x != nil {
-		return x.RequestId
-	}
-	return ""
-}
-
-func (x *RequestRemovalRequest) GetSeq() uint64 {
-	if x != nil {
-		return x.Seq
-	}
-	return 0
-}
-
-func (x *RequestRemovalRequest) GetItemId() uint64 {
-	if x != nil {
-		return x.ItemId
-	}
-	return 0
-}
-
-type RequestRemovalResponse struct {
-	state          protoimpl.MessageState `protogen:"open.v1"`
-	RemovalRequest *OwnRemovalRequest     `protobuf:"bytes,1,opt,name=removal_request,json=removalRequest,proto3" json:"removal_request,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
-}
-
-func (x *RequestRemovalResponse) Reset() {
-	*x = RequestRemovalResponse{}
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[20]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *RequestRemovalResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*RequestRemovalResponse) ProtoMessage() {}
-
-func (x *RequestRemovalResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[20]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use RequestRemovalResponse.ProtoReflect.Descriptor instead.
-func (*RequestRemovalResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{20}
-}
-
-func (x *RequestRemovalResponse) GetRemovalRequest() *OwnRemovalRequest {
-	if x != nil {
-		return x.RemovalRequest
-	}
-	return nil
-}
-
-type DeclineRemovalRequest struct {
-	state          protoimpl.MessageState `protogen:"open.v1"`
-	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
-	ItemId         uint64                 `protobuf:"varint,4,opt,name=item_id,json=itemId,proto3" json:"item_id,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
-}
-
-func (x *DeclineRemovalRequest) Reset() {
-	*x = DeclineRemovalRequest{}
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[21]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *DeclineRemovalRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*DeclineRemovalRequest) ProtoMessage() {}
-
-func (x *DeclineRemovalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[21]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use DeclineRemovalRequest.ProtoReflect.Descriptor instead.
-func (*DeclineRemovalRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{21}
-}
-
-func (x *DeclineRemovalRequest) GetConversationId() uint64 {
-	if x != nil {
-		return x.ConversationId
-	}
-	return 0
-}
-
-func (x *DeclineRemovalRequest) GetRequestId() string {
-	if x != nil {
-		return x.RequestId
-	}
-	return ""
-}
-
-func (x *DeclineRemovalRequest) GetSeq() uint64 {
-	if x != nil {
-		return x.Seq
-	}
-	return 0
-}
-
-func (x *DeclineRemovalRequest) GetItemId() uint64 {
-	if x != nil {
-		return x.ItemId
-	}
-	return 0
-}
-
-type DeclineRemovalResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *DeclineRemovalResponse) Reset() {
-	*x = DeclineRemovalResponse{}
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[22]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *DeclineRemovalResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*DeclineRemovalResponse) ProtoMessage() {}
-
-func (x *DeclineRemovalResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[22]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use DeclineRemovalResponse.ProtoReflect.Descriptor instead.
-func (*DeclineRemovalResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{22}
-}
-
-type NoteRemovalRequestRequest struct {
-	state          protoimpl.MessageState `protogen:"open.v1"`
-	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
-}
-
-func (x *NoteRemovalRequestRequest) Reset() {
-	*x = NoteRemovalRequestRequest{}
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[23]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *NoteRemovalRequestRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*NoteRemovalRequestRequest) ProtoMessage() {}
-
-func (x *NoteRemovalRequestRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[23]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use NoteRemovalRequestRequest.ProtoReflect.Descriptor instead.
-func (*NoteRemovalRequestRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{23}
-}
-
-func (x *NoteRemovalRequestRequest) GetConversationId() uint64 {
-	if x != nil {
-		return x.ConversationId
-	}
-	return 0
-}
-
-type NoteRemovalRequestResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *NoteRemovalRequestResponse) Reset() {
-	*x = NoteRemovalRequestResponse{}
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[24]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *NoteRemovalRequestResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*NoteRemovalRequestResponse) ProtoMessage() {}
-
-func (x *NoteRemovalRequestResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[24]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use NoteRemovalRequestResponse.ProtoReflect.Descriptor instead.
-func (*NoteRemovalRequestResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{24}
-}
-
-type ExpireRemovalRequestsRequest struct {
+type SetAlbumItemHiddenRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
 	ItemId        uint64                 `protobuf:"varint,2,opt,name=item_id,json=itemId,proto3" json:"item_id,omitempty"`
+	CaseId        uint64                 `protobuf:"varint,3,opt,name=case_id,json=caseId,proto3" json:"case_id,omitempty"`
+	Hidden        bool                   `protobuf:"varint,4,opt,name=hidden,proto3" json:"hidden,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *ExpireRemovalRequestsRequest) Reset() {
-	*x = ExpireRemovalRequestsRequest{}
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[25]
+func (x *SetAlbumItemHiddenRequest) Reset() {
+	*x = SetAlbumItemHiddenRequest{}
+	mi := &file_actors_feature_albums_albums_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ExpireRemovalRequestsRequest) String() string {
+func (x *SetAlbumItemHiddenRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ExpireRemovalRequestsRequest) ProtoMessage() {}
+func (*SetAlbumItemHiddenRequest) ProtoMessage() {}
 
-func (x *ExpireRemovalRequestsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[25]
+func (x *SetAlbumItemHiddenRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_albums_albums_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1648,46 +1212,60 @@ func (x *ExpireRemovalRequestsRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ExpireRemovalRequestsRequest.ProtoReflect.Descriptor instead.
-func (*ExpireRemovalRequestsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{25}
+// Deprecated: Use SetAlbumItemHiddenRequest.ProtoReflect.Descriptor instead.
+func (*SetAlbumItemHiddenRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{18}
 }
 
-func (x *ExpireRemovalRequestsRequest) GetSeq() uint64 {
+func (x *SetAlbumItemHiddenRequest) GetSeq() uint64 {
 	if x != nil {
 		return x.Seq
 	}
 	return 0
 }
 
-func (x *ExpireRemovalRequestsRequest) GetItemId() uint64 {
+func (x *SetAlbumItemHiddenRequest) GetItemId() uint64 {
 	if x != nil {
 		return x.ItemId
 	}
 	return 0
 }
 
-type ExpireRemovalRequestsResponse struct {
+func (x *SetAlbumItemHiddenRequest) GetCaseId() uint64 {
+	if x != nil {
+		return x.CaseId
+	}
+	return 0
+}
+
+func (x *SetAlbumItemHiddenRequest) GetHidden() bool {
+	if x != nil {
+		return x.Hidden
+	}
+	return false
+}
+
+type SetAlbumItemHiddenResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *ExpireRemovalRequestsResponse) Reset() {
-	*x = ExpireRemovalRequestsResponse{}
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[26]
+func (x *SetAlbumItemHiddenResponse) Reset() {
+	*x = SetAlbumItemHiddenResponse{}
+	mi := &file_actors_feature_albums_albums_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ExpireRemovalRequestsResponse) String() string {
+func (x *SetAlbumItemHiddenResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ExpireRemovalRequestsResponse) ProtoMessage() {}
+func (*SetAlbumItemHiddenResponse) ProtoMessage() {}
 
-func (x *ExpireRemovalRequestsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[26]
+func (x *SetAlbumItemHiddenResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_albums_albums_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1698,9 +1276,9 @@ func (x *ExpireRemovalRequestsResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ExpireRemovalRequestsResponse.ProtoReflect.Descriptor instead.
-func (*ExpireRemovalRequestsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{26}
+// Deprecated: Use SetAlbumItemHiddenResponse.ProtoReflect.Descriptor instead.
+func (*SetAlbumItemHiddenResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{19}
 }
 
 type SweepAlbumsRequest struct {
@@ -1714,7 +1292,7 @@ type SweepAlbumsRequest struct {
 
 func (x *SweepAlbumsRequest) Reset() {
 	*x = SweepAlbumsRequest{}
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[27]
+	mi := &file_actors_feature_albums_albums_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1726,7 +1304,7 @@ func (x *SweepAlbumsRequest) String() string {
 func (*SweepAlbumsRequest) ProtoMessage() {}
 
 func (x *SweepAlbumsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[27]
+	mi := &file_actors_feature_albums_albums_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1739,7 +1317,7 @@ func (x *SweepAlbumsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SweepAlbumsRequest.ProtoReflect.Descriptor instead.
 func (*SweepAlbumsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *SweepAlbumsRequest) GetMember() uint32 {
@@ -1771,7 +1349,7 @@ type SweepAlbumsResponse struct {
 
 func (x *SweepAlbumsResponse) Reset() {
 	*x = SweepAlbumsResponse{}
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[28]
+	mi := &file_actors_feature_albums_albums_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1783,7 +1361,7 @@ func (x *SweepAlbumsResponse) String() string {
 func (*SweepAlbumsResponse) ProtoMessage() {}
 
 func (x *SweepAlbumsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[28]
+	mi := &file_actors_feature_albums_albums_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1796,7 +1374,7 @@ func (x *SweepAlbumsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SweepAlbumsResponse.ProtoReflect.Descriptor instead.
 func (*SweepAlbumsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{21}
 }
 
 type ClearAlbumsRequest struct {
@@ -1809,7 +1387,7 @@ type ClearAlbumsRequest struct {
 
 func (x *ClearAlbumsRequest) Reset() {
 	*x = ClearAlbumsRequest{}
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[29]
+	mi := &file_actors_feature_albums_albums_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1821,7 +1399,7 @@ func (x *ClearAlbumsRequest) String() string {
 func (*ClearAlbumsRequest) ProtoMessage() {}
 
 func (x *ClearAlbumsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[29]
+	mi := &file_actors_feature_albums_albums_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1834,7 +1412,7 @@ func (x *ClearAlbumsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearAlbumsRequest.ProtoReflect.Descriptor instead.
 func (*ClearAlbumsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ClearAlbumsRequest) GetFrom() uint64 {
@@ -1859,7 +1437,7 @@ type ClearAlbumsResponse struct {
 
 func (x *ClearAlbumsResponse) Reset() {
 	*x = ClearAlbumsResponse{}
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[30]
+	mi := &file_actors_feature_albums_albums_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1871,7 +1449,7 @@ func (x *ClearAlbumsResponse) String() string {
 func (*ClearAlbumsResponse) ProtoMessage() {}
 
 func (x *ClearAlbumsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[30]
+	mi := &file_actors_feature_albums_albums_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1884,7 +1462,7 @@ func (x *ClearAlbumsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearAlbumsResponse.ProtoReflect.Descriptor instead.
 func (*ClearAlbumsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{23}
 }
 
 // AlbumChanged is sent when an album or its items change. Clients should refetch the album.
@@ -1897,7 +1475,7 @@ type AlbumChanged struct {
 
 func (x *AlbumChanged) Reset() {
 	*x = AlbumChanged{}
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[31]
+	mi := &file_actors_feature_albums_albums_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1909,7 +1487,7 @@ func (x *AlbumChanged) String() string {
 func (*AlbumChanged) ProtoMessage() {}
 
 func (x *AlbumChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[31]
+	mi := &file_actors_feature_albums_albums_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1922,7 +1500,7 @@ func (x *AlbumChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlbumChanged.ProtoReflect.Descriptor instead.
 func (*AlbumChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *AlbumChanged) GetSeq() uint64 {
@@ -1939,7 +1517,6 @@ type AlbumSettings struct {
 	About         uint64                 `protobuf:"varint,2,opt,name=about,proto3" json:"about,omitempty"`
 	CoverId       uint64                 `protobuf:"varint,3,opt,name=cover_id,json=coverId,proto3" json:"cover_id,omitempty"` // May refer to a deleted item.
 	LastId        uint64                 `protobuf:"varint,4,opt,name=last_id,json=lastId,proto3" json:"last_id,omitempty"`    // The highest item ID assigned so far.
-	Lapsed        []uint32               `protobuf:"varint,5,rep,packed,name=lapsed,proto3" json:"lapsed,omitempty"`           // The uploader's member number for each item removed by an unanswered request.
 	Barred        []uint64               `protobuf:"fixed64,6,rep,packed,name=barred,proto3" json:"barred,omitempty"`          // Fingerprints of files that cannot be added again. The latest 500 are kept.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1947,7 +1524,7 @@ type AlbumSettings struct {
 
 func (x *AlbumSettings) Reset() {
 	*x = AlbumSettings{}
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[32]
+	mi := &file_actors_feature_albums_albums_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1959,7 +1536,7 @@ func (x *AlbumSettings) String() string {
 func (*AlbumSettings) ProtoMessage() {}
 
 func (x *AlbumSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[32]
+	mi := &file_actors_feature_albums_albums_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1972,7 +1549,7 @@ func (x *AlbumSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlbumSettings.ProtoReflect.Descriptor instead.
 func (*AlbumSettings) Descriptor() ([]byte, []int) {
-	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *AlbumSettings) GetShared() bool {
@@ -2003,13 +1580,6 @@ func (x *AlbumSettings) GetLastId() uint64 {
 	return 0
 }
 
-func (x *AlbumSettings) GetLapsed() []uint32 {
-	if x != nil {
-		return x.Lapsed
-	}
-	return nil
-}
-
 func (x *AlbumSettings) GetBarred() []uint64 {
 	if x != nil {
 		return x.Barred
@@ -2019,22 +1589,21 @@ func (x *AlbumSettings) GetBarred() []uint64 {
 
 // An AlbumEntry stores one album item. Item IDs increase within an album.
 type AlbumEntry struct {
-	state              protoimpl.MessageState `protogen:"open.v1"`
-	By                 uint32                 `protobuf:"varint,1,opt,name=by,proto3" json:"by,omitempty"` // The uploader's member number.
-	Item               *Album_Item            `protobuf:"bytes,2,opt,name=item,proto3" json:"item,omitempty"`
-	Caption            string                 `protobuf:"bytes,3,opt,name=caption,proto3" json:"caption,omitempty"`
-	At                 int64                  `protobuf:"varint,4,opt,name=at,proto3" json:"at,omitempty"`                                                             // Unix milliseconds.
-	RemovalRequestedAt int64                  `protobuf:"varint,5,opt,name=removal_requested_at,json=removalRequestedAt,proto3" json:"removal_requested_at,omitempty"` // Unix milliseconds. Zero if no request is pending.
-	Hidden             bool                   `protobuf:"varint,6,opt,name=hidden,proto3" json:"hidden,omitempty"`                                                     // Whether a removal request hides the item.
-	EditedAt           int64                  `protobuf:"varint,7,opt,name=edited_at,json=editedAt,proto3" json:"edited_at,omitempty"`                                 // When the caption was last edited, in Unix milliseconds. Zero if never.
-	Fingerprint        uint64                 `protobuf:"fixed64,8,opt,name=fingerprint,proto3" json:"fingerprint,omitempty"`                                          // A keyed hash of the file's content. It differs between albums.
-	unknownFields      protoimpl.UnknownFields
-	sizeCache          protoimpl.SizeCache
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	By            uint32                 `protobuf:"varint,1,opt,name=by,proto3" json:"by,omitempty"` // The uploader's member number.
+	Item          *Album_Item            `protobuf:"bytes,2,opt,name=item,proto3" json:"item,omitempty"`
+	Caption       string                 `protobuf:"bytes,3,opt,name=caption,proto3" json:"caption,omitempty"`
+	At            int64                  `protobuf:"varint,4,opt,name=at,proto3" json:"at,omitempty"`                             // Unix milliseconds.
+	HiddenBy      uint64                 `protobuf:"varint,9,opt,name=hidden_by,json=hiddenBy,proto3" json:"hidden_by,omitempty"` // The ID of the open case that hides the item, or 0.
+	EditedAt      int64                  `protobuf:"varint,7,opt,name=edited_at,json=editedAt,proto3" json:"edited_at,omitempty"` // When the caption was last edited, in Unix milliseconds. Zero if never.
+	Fingerprint   uint64                 `protobuf:"fixed64,8,opt,name=fingerprint,proto3" json:"fingerprint,omitempty"`          // A keyed hash of the file's content. It differs between albums.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *AlbumEntry) Reset() {
 	*x = AlbumEntry{}
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[33]
+	mi := &file_actors_feature_albums_albums_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2046,7 +1615,7 @@ func (x *AlbumEntry) String() string {
 func (*AlbumEntry) ProtoMessage() {}
 
 func (x *AlbumEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[33]
+	mi := &file_actors_feature_albums_albums_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2059,7 +1628,7 @@ func (x *AlbumEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlbumEntry.ProtoReflect.Descriptor instead.
 func (*AlbumEntry) Descriptor() ([]byte, []int) {
-	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *AlbumEntry) GetBy() uint32 {
@@ -2090,18 +1659,11 @@ func (x *AlbumEntry) GetAt() int64 {
 	return 0
 }
 
-func (x *AlbumEntry) GetRemovalRequestedAt() int64 {
+func (x *AlbumEntry) GetHiddenBy() uint64 {
 	if x != nil {
-		return x.RemovalRequestedAt
+		return x.HiddenBy
 	}
 	return 0
-}
-
-func (x *AlbumEntry) GetHidden() bool {
-	if x != nil {
-		return x.Hidden
-	}
-	return false
 }
 
 func (x *AlbumEntry) GetEditedAt() int64 {
@@ -2118,81 +1680,11 @@ func (x *AlbumEntry) GetFingerprint() uint64 {
 	return 0
 }
 
-// A RemovalRequest stores a user's request to remove an item. The requester is never revealed to other
-// users.
-type RemovalRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	State         RemovalRequest_State   `protobuf:"varint,1,opt,name=state,proto3,enum=kith.v1.RemovalRequest_State" json:"state,omitempty"`
-	At            int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"`   // Unix milliseconds.
-	Hid           bool                   `protobuf:"varint,3,opt,name=hid,proto3" json:"hid,omitempty"` // Whether this request hid the item.
-	UserId        string                 `protobuf:"bytes,4,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *RemovalRequest) Reset() {
-	*x = RemovalRequest{}
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[34]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *RemovalRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*RemovalRequest) ProtoMessage() {}
-
-func (x *RemovalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_albums_albums_proto_msgTypes[34]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use RemovalRequest.ProtoReflect.Descriptor instead.
-func (*RemovalRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{34}
-}
-
-func (x *RemovalRequest) GetState() RemovalRequest_State {
-	if x != nil {
-		return x.State
-	}
-	return RemovalRequest_WAITING
-}
-
-func (x *RemovalRequest) GetAt() int64 {
-	if x != nil {
-		return x.At
-	}
-	return 0
-}
-
-func (x *RemovalRequest) GetHid() bool {
-	if x != nil {
-		return x.Hid
-	}
-	return false
-}
-
-func (x *RemovalRequest) GetUserId() string {
-	if x != nil {
-		return x.UserId
-	}
-	return ""
-}
-
 var File_actors_feature_albums_albums_proto protoreflect.FileDescriptor
 
 const file_actors_feature_albums_albums_proto_rawDesc = "" +
 	"\n" +
-	"\"actors/feature/albums/albums.proto\x12\akith.v1\x1a&actors/feature/messages/messages.proto\x1a\x17actors/pb/options.proto\"\xe9\x02\n" +
+	"\"actors/feature/albums/albums.proto\x12\akith.v1\x1a&actors/feature/messages/messages.proto\x1a\x17actors/pb/options.proto\"\xa8\x02\n" +
 	"\tAlbumView\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x14\n" +
 	"\x05title\x18\x02 \x01(\tR\x05title\x12\x0e\n" +
@@ -2204,9 +1696,8 @@ const file_actors_feature_albums_albums_proto_rawDesc = "" +
 	"\apreview\x18\b \x03(\v2\x16.kith.v1.AlbumItemViewR\apreview\x12\x17\n" +
 	"\amay_add\x18\t \x01(\bR\x06mayAdd\x12'\n" +
 	"\x0fpending_removal\x18\n" +
-	" \x01(\rR\x0ependingRemoval\x12E\n" +
-	"\x10removal_requests\x18\v \x03(\v2\x1a.kith.v1.OwnRemovalRequestR\x0fremovalRequests\x12\x15\n" +
-	"\x06on_web\x18\f \x01(\bR\x05onWeb\"\xe4\x01\n" +
+	" \x01(\rR\x0ependingRemoval\x12\x15\n" +
+	"\x06on_web\x18\f \x01(\bR\x05onWebJ\x04\b\v\x10\f\"\xbf\x01\n" +
 	"\rAlbumItemView\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12'\n" +
 	"\x04item\x18\x02 \x01(\v2\x13.kith.v1.Album.ItemR\x04item\x12\x18\n" +
@@ -2214,14 +1705,8 @@ const file_actors_feature_albums_albums_proto_rawDesc = "" +
 	"\x02by\x18\x04 \x01(\tR\x02by\x12\x0e\n" +
 	"\x02at\x18\x05 \x01(\x03R\x02at\x12\x1d\n" +
 	"\n" +
-	"may_remove\x18\x06 \x01(\bR\tmayRemove\x12)\n" +
-	"\x10removal_deadline\x18\a \x01(\x03R\x0fremovalDeadline\x12\x16\n" +
-	"\x06hidden\x18\b \x01(\bR\x06hidden\"\x89\x01\n" +
-	"\x11OwnRemovalRequest\x12\x17\n" +
-	"\aitem_id\x18\x01 \x01(\x04R\x06itemId\x123\n" +
-	"\x05state\x18\x02 \x01(\x0e2\x1d.kith.v1.RemovalRequest.StateR\x05state\x12\x0e\n" +
-	"\x02at\x18\x03 \x01(\x03R\x02at\x12\x16\n" +
-	"\x06hidden\x18\x04 \x01(\bR\x06hidden\"\xd2\x01\n" +
+	"may_remove\x18\x06 \x01(\bR\tmayRemove\x12\x16\n" +
+	"\x06hidden\x18\b \x01(\bR\x06hiddenJ\x04\b\a\x10\b\"\xd2\x01\n" +
 	"\x12CreateAlbumRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
@@ -2289,29 +1774,13 @@ const file_actors_feature_albums_albums_proto_rawDesc = "" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x10\n" +
 	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x17\n" +
 	"\aitem_id\x18\x04 \x01(\x04R\x06itemId\"\x19\n" +
-	"\x17RemoveAlbumItemResponse\"\x8a\x01\n" +
-	"\x15RequestRemovalRequest\x12'\n" +
-	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
-	"\n" +
-	"request_id\x18\x02 \x01(\tR\trequestId\x12\x10\n" +
-	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x17\n" +
-	"\aitem_id\x18\x04 \x01(\x04R\x06itemId\"]\n" +
-	"\x16RequestRemovalResponse\x12C\n" +
-	"\x0fremoval_request\x18\x01 \x01(\v2\x1a.kith.v1.OwnRemovalRequestR\x0eremovalRequest\"\x8a\x01\n" +
-	"\x15DeclineRemovalRequest\x12'\n" +
-	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
-	"\n" +
-	"request_id\x18\x02 \x01(\tR\trequestId\x12\x10\n" +
-	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x17\n" +
-	"\aitem_id\x18\x04 \x01(\x04R\x06itemId\"\x18\n" +
-	"\x16DeclineRemovalResponse\"D\n" +
-	"\x19NoteRemovalRequestRequest\x12'\n" +
-	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"\x1c\n" +
-	"\x1aNoteRemovalRequestResponse\"I\n" +
-	"\x1cExpireRemovalRequestsRequest\x12\x10\n" +
+	"\x17RemoveAlbumItemResponse\"w\n" +
+	"\x19SetAlbumItemHiddenRequest\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x17\n" +
-	"\aitem_id\x18\x02 \x01(\x04R\x06itemId\"\x1f\n" +
-	"\x1dExpireRemovalRequestsResponse\"W\n" +
+	"\aitem_id\x18\x02 \x01(\x04R\x06itemId\x12\x17\n" +
+	"\acase_id\x18\x03 \x01(\x04R\x06caseId\x12\x16\n" +
+	"\x06hidden\x18\x04 \x01(\bR\x06hidden\"\x1c\n" +
+	"\x1aSetAlbumItemHiddenResponse\"W\n" +
 	"\x12SweepAlbumsRequest\x12\x16\n" +
 	"\x06member\x18\x01 \x01(\rR\x06member\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x17\n" +
@@ -2322,37 +1791,22 @@ const file_actors_feature_albums_albums_proto_rawDesc = "" +
 	"\athrough\x18\x02 \x01(\x04R\athrough\"\x15\n" +
 	"\x13ClearAlbumsResponse\"/\n" +
 	"\fAlbumChanged\x12\x10\n" +
-	"\x03seq\x18\x01 \x01(\x04R\x03seq:\r\x92\xb5\x18\t\b\xd0\x05\x10\x02\x18\x01 \x01\"\xc5\x01\n" +
+	"\x03seq\x18\x01 \x01(\x04R\x03seq:\r\x92\xb5\x18\t\b\xd0\x05\x10\x02\x18\x01 \x01\"\xb3\x01\n" +
 	"\rAlbumSettings\x12\x16\n" +
 	"\x06shared\x18\x01 \x01(\bR\x06shared\x12\x14\n" +
 	"\x05about\x18\x02 \x01(\x04R\x05about\x12\x19\n" +
 	"\bcover_id\x18\x03 \x01(\x04R\acoverId\x12\x17\n" +
 	"\alast_id\x18\x04 \x01(\x04R\x06lastId\x12\x16\n" +
-	"\x06lapsed\x18\x05 \x03(\rR\x06lapsed\x12\x16\n" +
-	"\x06barred\x18\x06 \x03(\x06R\x06barred:\"\x9a\xb5\x18\x1e\b\xd8\x03\x1a\x10to show an album0\x03@\x01J\x01\x01X\x02\"\xfe\x02\n" +
+	"\x06barred\x18\x06 \x03(\x06R\x06barred:\"\x9a\xb5\x18\x1e\b\xd8\x03\x1a\x10to show an album0\x03@\x01J\x01\x01X\x02J\x04\b\x05\x10\x06\"\xd7\x02\n" +
 	"\n" +
 	"AlbumEntry\x12\x14\n" +
 	"\x02by\x18\x01 \x01(\rB\x04\xb0\xb5\x18\x01R\x02by\x12'\n" +
 	"\x04item\x18\x02 \x01(\v2\x13.kith.v1.Album.ItemR\x04item\x12\x18\n" +
 	"\acaption\x18\x03 \x01(\tR\acaption\x12\x0e\n" +
-	"\x02at\x18\x04 \x01(\x03R\x02at\x126\n" +
-	"\x14removal_requested_at\x18\x05 \x01(\x03B\x04\xb0\xb5\x18\x01R\x12removalRequestedAt\x12\x1c\n" +
-	"\x06hidden\x18\x06 \x01(\bB\x04\xb0\xb5\x18\x01R\x06hidden\x12\x1b\n" +
+	"\x02at\x18\x04 \x01(\x03R\x02at\x12!\n" +
+	"\thidden_by\x18\t \x01(\x04B\x04\xb0\xb5\x18\x01R\bhiddenBy\x12\x1b\n" +
 	"\tedited_at\x18\a \x01(\x03R\beditedAt\x12&\n" +
-	"\vfingerprint\x18\b \x01(\x06B\x04\xb0\xb5\x18\x01R\vfingerprint:l\x9a\xb5\x18h\b\xd9\x03\x1a1to show the photos and videos you added to albums*\x19conversations/<id>/albums0\x01@\x01J\x02\x01\x06R\x03seqR\x02idX\x02j\x02by\"\xe6\x02\n" +
-	"\x0eRemovalRequest\x129\n" +
-	"\x05state\x18\x01 \x01(\x0e2\x1d.kith.v1.RemovalRequest.StateB\x04\xb0\xb5\x18\x01R\x05state\x12\x0e\n" +
-	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x16\n" +
-	"\x03hid\x18\x03 \x01(\bB\x04\xb0\xb5\x18\x01R\x03hid\x12\x1d\n" +
-	"\auser_id\x18\x04 \x01(\tB\x04\xb0\xb5\x18\x01R\x06userId\"G\n" +
-	"\x05State\x12\v\n" +
-	"\aWAITING\x10\x00\x12\v\n" +
-	"\aREMOVED\x10\x01\x12\b\n" +
-	"\x04KEPT\x10\x02\x12\n" +
-	"\n" +
-	"\x06LAPSED\x10\x03\x12\x0e\n" +
-	"\n" +
-	"UNANSWERED\x10\x04:\x88\x01\x9a\xb5\x18\x83\x01\b\xda\x03\x1a?to process your photo removal requests and tell you the outcome*#conversations/<id>/removal_requests0\x01@\x01J\x03\x01\x06\x03R\x03seqR\x02idR\x04userX\x022\x83\v\n" +
+	"\vfingerprint\x18\b \x01(\x06B\x04\xb0\xb5\x18\x01R\vfingerprint:l\x9a\xb5\x18h\b\xd9\x03\x1a1to show the photos and videos you added to albums*\x19conversations/<id>/albums0\x01@\x01J\x02\x01\x06R\x03seqR\x02idX\x02j\x02byJ\x04\b\x05\x10\x06J\x04\b\x06\x10\a2\xa4\b\n" +
 	"\x06Albums\x12^\n" +
 	"\x06Create\x12\x1b.kith.v1.CreateAlbumRequest\x1a\x1c.kith.v1.CreateAlbumResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12^\n" +
 	"\x06Change\x12\x1b.kith.v1.ChangeAlbumRequest\x1a\x1c.kith.v1.ChangeAlbumResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12]\n" +
@@ -2361,11 +1815,8 @@ const file_actors_feature_albums_albums_proto_rawDesc = "" +
 	"\x05Items\x12\x1a.kith.v1.AlbumItemsRequest\x1a\x1b.kith.v1.AlbumItemsResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12Y\n" +
 	"\x03Add\x12\x1a.kith.v1.AddToAlbumRequest\x1a\x1b.kith.v1.AddToAlbumResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12i\n" +
 	"\aCaption\x12 .kith.v1.CaptionAlbumItemRequest\x1a!.kith.v1.CaptionAlbumItemResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12h\n" +
-	"\x06Remove\x12\x1f.kith.v1.RemoveAlbumItemRequest\x1a .kith.v1.RemoveAlbumItemResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12n\n" +
-	"\x0eRequestRemoval\x12\x1e.kith.v1.RequestRemovalRequest\x1a\x1f.kith.v1.RequestRemovalResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12n\n" +
-	"\x0eDeclineRemoval\x12\x1e.kith.v1.DeclineRemovalRequest\x1a\x1f.kith.v1.DeclineRemovalResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12k\n" +
-	"\x12NoteRemovalRequest\x12\".kith.v1.NoteRemovalRequestRequest\x1a#.kith.v1.NoteRemovalRequestResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12t\n" +
-	"\x15ExpireRemovalRequests\x12%.kith.v1.ExpireRemovalRequestsRequest\x1a&.kith.v1.ExpireRemovalRequestsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12W\n" +
+	"\x06Remove\x12\x1f.kith.v1.RemoveAlbumItemRequest\x1a .kith.v1.RemoveAlbumItemResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12b\n" +
+	"\tSetHidden\x12\".kith.v1.SetAlbumItemHiddenRequest\x1a#.kith.v1.SetAlbumItemHiddenResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12W\n" +
 	"\tSweepPage\x12\x1b.kith.v1.SweepAlbumsRequest\x1a\x1c.kith.v1.SweepAlbumsResponse\"\x0f\x8a\xb5\x18\v\b\x02(\x010\x01@\x01\xa0\x01\x01\x12T\n" +
 	"\tClearPage\x12\x1b.kith.v1.ClearAlbumsRequest\x1a\x1c.kith.v1.ClearAlbumsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
@@ -2381,94 +1832,74 @@ func file_actors_feature_albums_albums_proto_rawDescGZIP() []byte {
 	return file_actors_feature_albums_albums_proto_rawDescData
 }
 
-var file_actors_feature_albums_albums_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_actors_feature_albums_albums_proto_msgTypes = make([]protoimpl.MessageInfo, 35)
+var file_actors_feature_albums_albums_proto_msgTypes = make([]protoimpl.MessageInfo, 27)
 var file_actors_feature_albums_albums_proto_goTypes = []any{
-	(RemovalRequest_State)(0),             // 0: kith.v1.RemovalRequest.State
-	(*AlbumView)(nil),                     // 1: kith.v1.AlbumView
-	(*AlbumItemView)(nil),                 // 2: kith.v1.AlbumItemView
-	(*OwnRemovalRequest)(nil),             // 3: kith.v1.OwnRemovalRequest
-	(*CreateAlbumRequest)(nil),            // 4: kith.v1.CreateAlbumRequest
-	(*CreateAlbumResponse)(nil),           // 5: kith.v1.CreateAlbumResponse
-	(*ChangeAlbumRequest)(nil),            // 6: kith.v1.ChangeAlbumRequest
-	(*ChangeAlbumResponse)(nil),           // 7: kith.v1.ChangeAlbumResponse
-	(*ListAlbumsRequest)(nil),             // 8: kith.v1.ListAlbumsRequest
-	(*ListAlbumsResponse)(nil),            // 9: kith.v1.ListAlbumsResponse
-	(*GetAlbumRequest)(nil),               // 10: kith.v1.GetAlbumRequest
-	(*GetAlbumResponse)(nil),              // 11: kith.v1.GetAlbumResponse
-	(*AlbumItemsRequest)(nil),             // 12: kith.v1.AlbumItemsRequest
-	(*AlbumItemsResponse)(nil),            // 13: kith.v1.AlbumItemsResponse
-	(*AddToAlbumRequest)(nil),             // 14: kith.v1.AddToAlbumRequest
-	(*AddToAlbumResponse)(nil),            // 15: kith.v1.AddToAlbumResponse
-	(*CaptionAlbumItemRequest)(nil),       // 16: kith.v1.CaptionAlbumItemRequest
-	(*CaptionAlbumItemResponse)(nil),      // 17: kith.v1.CaptionAlbumItemResponse
-	(*RemoveAlbumItemRequest)(nil),        // 18: kith.v1.RemoveAlbumItemRequest
-	(*RemoveAlbumItemResponse)(nil),       // 19: kith.v1.RemoveAlbumItemResponse
-	(*RequestRemovalRequest)(nil),         // 20: kith.v1.RequestRemovalRequest
-	(*RequestRemovalResponse)(nil),        // 21: kith.v1.RequestRemovalResponse
-	(*DeclineRemovalRequest)(nil),         // 22: kith.v1.DeclineRemovalRequest
-	(*DeclineRemovalResponse)(nil),        // 23: kith.v1.DeclineRemovalResponse
-	(*NoteRemovalRequestRequest)(nil),     // 24: kith.v1.NoteRemovalRequestRequest
-	(*NoteRemovalRequestResponse)(nil),    // 25: kith.v1.NoteRemovalRequestResponse
-	(*ExpireRemovalRequestsRequest)(nil),  // 26: kith.v1.ExpireRemovalRequestsRequest
-	(*ExpireRemovalRequestsResponse)(nil), // 27: kith.v1.ExpireRemovalRequestsResponse
-	(*SweepAlbumsRequest)(nil),            // 28: kith.v1.SweepAlbumsRequest
-	(*SweepAlbumsResponse)(nil),           // 29: kith.v1.SweepAlbumsResponse
-	(*ClearAlbumsRequest)(nil),            // 30: kith.v1.ClearAlbumsRequest
-	(*ClearAlbumsResponse)(nil),           // 31: kith.v1.ClearAlbumsResponse
-	(*AlbumChanged)(nil),                  // 32: kith.v1.AlbumChanged
-	(*AlbumSettings)(nil),                 // 33: kith.v1.AlbumSettings
-	(*AlbumEntry)(nil),                    // 34: kith.v1.AlbumEntry
-	(*RemovalRequest)(nil),                // 35: kith.v1.RemovalRequest
-	(*Album_Item)(nil),                    // 36: kith.v1.Album.Item
-	(*Readers)(nil),                       // 37: kith.v1.Readers
+	(*AlbumView)(nil),                  // 0: kith.v1.AlbumView
+	(*AlbumItemView)(nil),              // 1: kith.v1.AlbumItemView
+	(*CreateAlbumRequest)(nil),         // 2: kith.v1.CreateAlbumRequest
+	(*CreateAlbumResponse)(nil),        // 3: kith.v1.CreateAlbumResponse
+	(*ChangeAlbumRequest)(nil),         // 4: kith.v1.ChangeAlbumRequest
+	(*ChangeAlbumResponse)(nil),        // 5: kith.v1.ChangeAlbumResponse
+	(*ListAlbumsRequest)(nil),          // 6: kith.v1.ListAlbumsRequest
+	(*ListAlbumsResponse)(nil),         // 7: kith.v1.ListAlbumsResponse
+	(*GetAlbumRequest)(nil),            // 8: kith.v1.GetAlbumRequest
+	(*GetAlbumResponse)(nil),           // 9: kith.v1.GetAlbumResponse
+	(*AlbumItemsRequest)(nil),          // 10: kith.v1.AlbumItemsRequest
+	(*AlbumItemsResponse)(nil),         // 11: kith.v1.AlbumItemsResponse
+	(*AddToAlbumRequest)(nil),          // 12: kith.v1.AddToAlbumRequest
+	(*AddToAlbumResponse)(nil),         // 13: kith.v1.AddToAlbumResponse
+	(*CaptionAlbumItemRequest)(nil),    // 14: kith.v1.CaptionAlbumItemRequest
+	(*CaptionAlbumItemResponse)(nil),   // 15: kith.v1.CaptionAlbumItemResponse
+	(*RemoveAlbumItemRequest)(nil),     // 16: kith.v1.RemoveAlbumItemRequest
+	(*RemoveAlbumItemResponse)(nil),    // 17: kith.v1.RemoveAlbumItemResponse
+	(*SetAlbumItemHiddenRequest)(nil),  // 18: kith.v1.SetAlbumItemHiddenRequest
+	(*SetAlbumItemHiddenResponse)(nil), // 19: kith.v1.SetAlbumItemHiddenResponse
+	(*SweepAlbumsRequest)(nil),         // 20: kith.v1.SweepAlbumsRequest
+	(*SweepAlbumsResponse)(nil),        // 21: kith.v1.SweepAlbumsResponse
+	(*ClearAlbumsRequest)(nil),         // 22: kith.v1.ClearAlbumsRequest
+	(*ClearAlbumsResponse)(nil),        // 23: kith.v1.ClearAlbumsResponse
+	(*AlbumChanged)(nil),               // 24: kith.v1.AlbumChanged
+	(*AlbumSettings)(nil),              // 25: kith.v1.AlbumSettings
+	(*AlbumEntry)(nil),                 // 26: kith.v1.AlbumEntry
+	(*Album_Item)(nil),                 // 27: kith.v1.Album.Item
+	(*Readers)(nil),                    // 28: kith.v1.Readers
 }
 var file_actors_feature_albums_albums_proto_depIdxs = []int32{
-	2,  // 0: kith.v1.AlbumView.preview:type_name -> kith.v1.AlbumItemView
-	3,  // 1: kith.v1.AlbumView.removal_requests:type_name -> kith.v1.OwnRemovalRequest
-	36, // 2: kith.v1.AlbumItemView.item:type_name -> kith.v1.Album.Item
-	0,  // 3: kith.v1.OwnRemovalRequest.state:type_name -> kith.v1.RemovalRequest.State
-	37, // 4: kith.v1.CreateAlbumRequest.readers:type_name -> kith.v1.Readers
-	1,  // 5: kith.v1.ListAlbumsResponse.albums:type_name -> kith.v1.AlbumView
-	1,  // 6: kith.v1.GetAlbumResponse.album:type_name -> kith.v1.AlbumView
-	2,  // 7: kith.v1.AlbumItemsResponse.items:type_name -> kith.v1.AlbumItemView
-	36, // 8: kith.v1.AddToAlbumRequest.items:type_name -> kith.v1.Album.Item
-	3,  // 9: kith.v1.RequestRemovalResponse.removal_request:type_name -> kith.v1.OwnRemovalRequest
-	36, // 10: kith.v1.AlbumEntry.item:type_name -> kith.v1.Album.Item
-	0,  // 11: kith.v1.RemovalRequest.state:type_name -> kith.v1.RemovalRequest.State
-	4,  // 12: kith.v1.Albums.Create:input_type -> kith.v1.CreateAlbumRequest
-	6,  // 13: kith.v1.Albums.Change:input_type -> kith.v1.ChangeAlbumRequest
-	8,  // 14: kith.v1.Albums.List:input_type -> kith.v1.ListAlbumsRequest
-	10, // 15: kith.v1.Albums.Get:input_type -> kith.v1.GetAlbumRequest
-	12, // 16: kith.v1.Albums.Items:input_type -> kith.v1.AlbumItemsRequest
-	14, // 17: kith.v1.Albums.Add:input_type -> kith.v1.AddToAlbumRequest
-	16, // 18: kith.v1.Albums.Caption:input_type -> kith.v1.CaptionAlbumItemRequest
-	18, // 19: kith.v1.Albums.Remove:input_type -> kith.v1.RemoveAlbumItemRequest
-	20, // 20: kith.v1.Albums.RequestRemoval:input_type -> kith.v1.RequestRemovalRequest
-	22, // 21: kith.v1.Albums.DeclineRemoval:input_type -> kith.v1.DeclineRemovalRequest
-	24, // 22: kith.v1.Albums.NoteRemovalRequest:input_type -> kith.v1.NoteRemovalRequestRequest
-	26, // 23: kith.v1.Albums.ExpireRemovalRequests:input_type -> kith.v1.ExpireRemovalRequestsRequest
-	28, // 24: kith.v1.Albums.SweepPage:input_type -> kith.v1.SweepAlbumsRequest
-	30, // 25: kith.v1.Albums.ClearPage:input_type -> kith.v1.ClearAlbumsRequest
-	5,  // 26: kith.v1.Albums.Create:output_type -> kith.v1.CreateAlbumResponse
-	7,  // 27: kith.v1.Albums.Change:output_type -> kith.v1.ChangeAlbumResponse
-	9,  // 28: kith.v1.Albums.List:output_type -> kith.v1.ListAlbumsResponse
-	11, // 29: kith.v1.Albums.Get:output_type -> kith.v1.GetAlbumResponse
-	13, // 30: kith.v1.Albums.Items:output_type -> kith.v1.AlbumItemsResponse
-	15, // 31: kith.v1.Albums.Add:output_type -> kith.v1.AddToAlbumResponse
-	17, // 32: kith.v1.Albums.Caption:output_type -> kith.v1.CaptionAlbumItemResponse
-	19, // 33: kith.v1.Albums.Remove:output_type -> kith.v1.RemoveAlbumItemResponse
-	21, // 34: kith.v1.Albums.RequestRemoval:output_type -> kith.v1.RequestRemovalResponse
-	23, // 35: kith.v1.Albums.DeclineRemoval:output_type -> kith.v1.DeclineRemovalResponse
-	25, // 36: kith.v1.Albums.NoteRemovalRequest:output_type -> kith.v1.NoteRemovalRequestResponse
-	27, // 37: kith.v1.Albums.ExpireRemovalRequests:output_type -> kith.v1.ExpireRemovalRequestsResponse
-	29, // 38: kith.v1.Albums.SweepPage:output_type -> kith.v1.SweepAlbumsResponse
-	31, // 39: kith.v1.Albums.ClearPage:output_type -> kith.v1.ClearAlbumsResponse
-	26, // [26:40] is the sub-list for method output_type
-	12, // [12:26] is the sub-list for method input_type
-	12, // [12:12] is the sub-list for extension type_name
-	12, // [12:12] is the sub-list for extension extendee
-	0,  // [0:12] is the sub-list for field type_name
+	1,  // 0: kith.v1.AlbumView.preview:type_name -> kith.v1.AlbumItemView
+	27, // 1: kith.v1.AlbumItemView.item:type_name -> kith.v1.Album.Item
+	28, // 2: kith.v1.CreateAlbumRequest.readers:type_name -> kith.v1.Readers
+	0,  // 3: kith.v1.ListAlbumsResponse.albums:type_name -> kith.v1.AlbumView
+	0,  // 4: kith.v1.GetAlbumResponse.album:type_name -> kith.v1.AlbumView
+	1,  // 5: kith.v1.AlbumItemsResponse.items:type_name -> kith.v1.AlbumItemView
+	27, // 6: kith.v1.AddToAlbumRequest.items:type_name -> kith.v1.Album.Item
+	27, // 7: kith.v1.AlbumEntry.item:type_name -> kith.v1.Album.Item
+	2,  // 8: kith.v1.Albums.Create:input_type -> kith.v1.CreateAlbumRequest
+	4,  // 9: kith.v1.Albums.Change:input_type -> kith.v1.ChangeAlbumRequest
+	6,  // 10: kith.v1.Albums.List:input_type -> kith.v1.ListAlbumsRequest
+	8,  // 11: kith.v1.Albums.Get:input_type -> kith.v1.GetAlbumRequest
+	10, // 12: kith.v1.Albums.Items:input_type -> kith.v1.AlbumItemsRequest
+	12, // 13: kith.v1.Albums.Add:input_type -> kith.v1.AddToAlbumRequest
+	14, // 14: kith.v1.Albums.Caption:input_type -> kith.v1.CaptionAlbumItemRequest
+	16, // 15: kith.v1.Albums.Remove:input_type -> kith.v1.RemoveAlbumItemRequest
+	18, // 16: kith.v1.Albums.SetHidden:input_type -> kith.v1.SetAlbumItemHiddenRequest
+	20, // 17: kith.v1.Albums.SweepPage:input_type -> kith.v1.SweepAlbumsRequest
+	22, // 18: kith.v1.Albums.ClearPage:input_type -> kith.v1.ClearAlbumsRequest
+	3,  // 19: kith.v1.Albums.Create:output_type -> kith.v1.CreateAlbumResponse
+	5,  // 20: kith.v1.Albums.Change:output_type -> kith.v1.ChangeAlbumResponse
+	7,  // 21: kith.v1.Albums.List:output_type -> kith.v1.ListAlbumsResponse
+	9,  // 22: kith.v1.Albums.Get:output_type -> kith.v1.GetAlbumResponse
+	11, // 23: kith.v1.Albums.Items:output_type -> kith.v1.AlbumItemsResponse
+	13, // 24: kith.v1.Albums.Add:output_type -> kith.v1.AddToAlbumResponse
+	15, // 25: kith.v1.Albums.Caption:output_type -> kith.v1.CaptionAlbumItemResponse
+	17, // 26: kith.v1.Albums.Remove:output_type -> kith.v1.RemoveAlbumItemResponse
+	19, // 27: kith.v1.Albums.SetHidden:output_type -> kith.v1.SetAlbumItemHiddenResponse
+	21, // 28: kith.v1.Albums.SweepPage:output_type -> kith.v1.SweepAlbumsResponse
+	23, // 29: kith.v1.Albums.ClearPage:output_type -> kith.v1.ClearAlbumsResponse
+	19, // [19:30] is the sub-list for method output_type
+	8,  // [8:19] is the sub-list for method input_type
+	8,  // [8:8] is the sub-list for extension type_name
+	8,  // [8:8] is the sub-list for extension extendee
+	0,  // [0:8] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_albums_albums_proto_init() }
@@ -2478,20 +1909,19 @@ func file_actors_feature_albums_albums_proto_init() {
 	}
 	file_actors_feature_messages_messages_proto_init()
 	file_actors_pb_options_proto_init()
-	file_actors_feature_albums_albums_proto_msgTypes[5].OneofWrappers = []any{}
+	file_actors_feature_albums_albums_proto_msgTypes[4].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_albums_albums_proto_rawDesc), len(file_actors_feature_albums_albums_proto_rawDesc)),
-			NumEnums:      1,
-			NumMessages:   35,
+			NumEnums:      0,
+			NumMessages:   27,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
 		GoTypes:           file_actors_feature_albums_albums_proto_goTypes,
 		DependencyIndexes: file_actors_feature_albums_albums_proto_depIdxs,
-		EnumInfos:         file_actors_feature_albums_albums_proto_enumTypes,
 		MessageInfos:      file_actors_feature_albums_albums_proto_msgTypes,
 	}.Build()
 	File_actors_feature_albums_albums_proto = out.File

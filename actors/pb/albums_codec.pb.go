@@ -15,14 +15,6 @@ func (m *AlbumItemView) MarshalToSizedBufferVT(b []byte) (int, error) { return P
 func (m *AlbumItemView) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
 func (m *AlbumItemView) CloneVT() *AlbumItemView                      { return ProtoClone(m).(*AlbumItemView) }
 
-func (m *OwnRemovalRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *OwnRemovalRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *OwnRemovalRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
-	return ProtoMarshalToEnd(m, b)
-}
-func (m *OwnRemovalRequest) UnmarshalVT(b []byte) error  { return ProtoMerge(m, b) }
-func (m *OwnRemovalRequest) CloneVT() *OwnRemovalRequest { return ProtoClone(m).(*OwnRemovalRequest) }
-
 func (m *CreateAlbumRequest) SizeVT() int                { return ProtoSize(m) }
 func (m *CreateAlbumRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
 func (m *CreateAlbumRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
@@ -173,84 +165,24 @@ func (m *RemoveAlbumItemResponse) CloneVT() *RemoveAlbumItemResponse {
 	return ProtoClone(m).(*RemoveAlbumItemResponse)
 }
 
-func (m *RequestRemovalRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *RequestRemovalRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *RequestRemovalRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *SetAlbumItemHiddenRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *SetAlbumItemHiddenRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *SetAlbumItemHiddenRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *RequestRemovalRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *RequestRemovalRequest) CloneVT() *RequestRemovalRequest {
-	return ProtoClone(m).(*RequestRemovalRequest)
+func (m *SetAlbumItemHiddenRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *SetAlbumItemHiddenRequest) CloneVT() *SetAlbumItemHiddenRequest {
+	return ProtoClone(m).(*SetAlbumItemHiddenRequest)
 }
 
-func (m *RequestRemovalResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *RequestRemovalResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *RequestRemovalResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *SetAlbumItemHiddenResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *SetAlbumItemHiddenResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *SetAlbumItemHiddenResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *RequestRemovalResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *RequestRemovalResponse) CloneVT() *RequestRemovalResponse {
-	return ProtoClone(m).(*RequestRemovalResponse)
-}
-
-func (m *DeclineRemovalRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *DeclineRemovalRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *DeclineRemovalRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
-	return ProtoMarshalToEnd(m, b)
-}
-func (m *DeclineRemovalRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *DeclineRemovalRequest) CloneVT() *DeclineRemovalRequest {
-	return ProtoClone(m).(*DeclineRemovalRequest)
-}
-
-func (m *DeclineRemovalResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *DeclineRemovalResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *DeclineRemovalResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
-	return ProtoMarshalToEnd(m, b)
-}
-func (m *DeclineRemovalResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *DeclineRemovalResponse) CloneVT() *DeclineRemovalResponse {
-	return ProtoClone(m).(*DeclineRemovalResponse)
-}
-
-func (m *NoteRemovalRequestRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *NoteRemovalRequestRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *NoteRemovalRequestRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
-	return ProtoMarshalToEnd(m, b)
-}
-func (m *NoteRemovalRequestRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *NoteRemovalRequestRequest) CloneVT() *NoteRemovalRequestRequest {
-	return ProtoClone(m).(*NoteRemovalRequestRequest)
-}
-
-func (m *NoteRemovalRequestResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *NoteRemovalRequestResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *NoteRemovalRequestResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
-	return ProtoMarshalToEnd(m, b)
-}
-func (m *NoteRemovalRequestResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *NoteRemovalRequestResponse) CloneVT() *NoteRemovalRequestResponse {
-	return ProtoClone(m).(*NoteRemovalRequestResponse)
-}
-
-func (m *ExpireRemovalRequestsRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *ExpireRemovalRequestsRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *ExpireRemovalRequestsRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
-	return ProtoMarshalToEnd(m, b)
-}
-func (m *ExpireRemovalRequestsRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *ExpireRemovalRequestsRequest) CloneVT() *ExpireRemovalRequestsRequest {
-	return ProtoClone(m).(*ExpireRemovalRequestsRequest)
-}
-
-func (m *ExpireRemovalRequestsResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *ExpireRemovalRequestsResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *ExpireRemovalRequestsResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
-	return ProtoMarshalToEnd(m, b)
-}
-func (m *ExpireRemovalRequestsResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *ExpireRemovalRequestsResponse) CloneVT() *ExpireRemovalRequestsResponse {
-	return ProtoClone(m).(*ExpireRemovalRequestsResponse)
+func (m *SetAlbumItemHiddenResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *SetAlbumItemHiddenResponse) CloneVT() *SetAlbumItemHiddenResponse {
+	return ProtoClone(m).(*SetAlbumItemHiddenResponse)
 }
 
 func (m *SweepAlbumsRequest) SizeVT() int                { return ProtoSize(m) }
@@ -310,11 +242,3 @@ func (m *AlbumEntry) MarshalVT() ([]byte, error)                   { return Prot
 func (m *AlbumEntry) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
 func (m *AlbumEntry) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
 func (m *AlbumEntry) CloneVT() *AlbumEntry                         { return ProtoClone(m).(*AlbumEntry) }
-
-func (m *RemovalRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *RemovalRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *RemovalRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
-	return ProtoMarshalToEnd(m, b)
-}
-func (m *RemovalRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *RemovalRequest) CloneVT() *RemovalRequest   { return ProtoClone(m).(*RemovalRequest) }

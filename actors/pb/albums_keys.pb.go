@@ -47,36 +47,3 @@ func (AlbumEntryKey) TakeFrom(b Key) (k AlbumEntryKey, rest Key) {
 func AlbumEntryBySeq(seq uint64) Prefix[AlbumEntryKey] {
 	return Prefix[AlbumEntryKey](Key(nil).U64(seq))
 }
-
-// RemovalRequestKey is the key of a row of RemovalRequest.
-type RemovalRequestKey struct {
-	Seq  uint64
-	Id   uint64
-	User uint64
-}
-
-// Row identifies the row type of this key. It always returns nil.
-func (RemovalRequestKey) Row() *RemovalRequest { return nil }
-
-// AppendTo appends the encoded key to b.
-func (k RemovalRequestKey) AppendTo(b Key) Key {
-	return b.U64(k.Seq).U64(k.Id).U64(k.User)
-}
-
-// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
-func (RemovalRequestKey) TakeFrom(b Key) (k RemovalRequestKey, rest Key) {
-	k.Seq, b = b.TakeU64()
-	k.Id, b = b.TakeU64()
-	k.User, b = b.TakeU64()
-	return k, b
-}
-
-// RemovalRequestBySeq returns the prefix of all keys that start with the given values.
-func RemovalRequestBySeq(seq uint64) Prefix[RemovalRequestKey] {
-	return Prefix[RemovalRequestKey](Key(nil).U64(seq))
-}
-
-// RemovalRequestBySeqId returns the prefix of all keys that start with the given values.
-func RemovalRequestBySeqId(seq uint64, id uint64) Prefix[RemovalRequestKey] {
-	return Prefix[RemovalRequestKey](Key(nil).U64(seq).U64(id))
-}

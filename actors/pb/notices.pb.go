@@ -97,8 +97,7 @@ const (
 	PostNotice_TOMORROW PostNotice_Why = 8
 	// A meetup starts in one hour.
 	PostNotice_IN_AN_HOUR        PostNotice_Why = 9
-	PostNotice_REMOVAL_DECIDED   PostNotice_Why = 16 // The user's removal request in an album was closed. See Albums.RequestRemoval.
-	PostNotice_REMOVAL_REQUESTED PostNotice_Why = 17 // An album has a removal request for the user to decide.
+	PostNotice_REMOVAL_REQUESTED PostNotice_Why = 17 // A removal request has hidden one of the user's album items.
 	PostNotice_ASKED_TO_JOIN     PostNotice_Why = 32 // The tribe has a join request for the user to review.
 	PostNotice_REPORTED          PostNotice_Why = 33 // The tribe has a report for the user to review.
 	PostNotice_DISSOLVED         PostNotice_Why = 34 // The tribe was dissolved, and may still be in its grace period.
@@ -117,7 +116,6 @@ var (
 		7:  "CANCELLED",
 		8:  "TOMORROW",
 		9:  "IN_AN_HOUR",
-		16: "REMOVAL_DECIDED",
 		17: "REMOVAL_REQUESTED",
 		32: "ASKED_TO_JOIN",
 		33: "REPORTED",
@@ -134,7 +132,6 @@ var (
 		"CANCELLED":            7,
 		"TOMORROW":             8,
 		"IN_AN_HOUR":           9,
-		"REMOVAL_DECIDED":      16,
 		"REMOVAL_REQUESTED":    17,
 		"ASKED_TO_JOIN":        32,
 		"REPORTED":             33,
@@ -1290,7 +1287,7 @@ const file_actors_feature_notices_notices_proto_rawDesc = "" +
 	"\x0eCONTACT_JOINED\x10\x06:v\x9a\xb5\x18r\b\xb8\x06\x1a4to notify you of new friends, followers and contacts*\x0fpeople/activity0\x01@\x01J\x02\a\x03R\x04kindR\x04userX\x01b\factivity_ttlr\x02at\"c\n" +
 	"\x0fActivityChanged\x12\x16\n" +
 	"\x06unread\x18\x01 \x01(\rR\x06unread\x12+\n" +
-	"\x06notice\x18\x02 \x01(\v2\x13.kith.v1.PostNoticeR\x06notice:\v\x92\xb5\x18\a\b\xfa\x04\x10\x02\x18\x01\"\xaa\x06\n" +
+	"\x06notice\x18\x02 \x01(\v2\x13.kith.v1.PostNoticeR\x06notice:\v\x92\xb5\x18\a\b\xfa\x04\x10\x02\x18\x01\"\x9b\x06\n" +
 	"\n" +
 	"PostNotice\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
@@ -1308,7 +1305,7 @@ const file_actors_feature_notices_notices_proto_rawDesc = "" +
 	"\x03why\x18\x01 \x01(\x0e2\x17.kith.v1.PostNotice.WhyR\x03why\x12\x18\n" +
 	"\acomment\x18\x02 \x01(\x04R\acomment\x12\x0e\n" +
 	"\x02at\x18\x03 \x01(\x03R\x02at\x12\x12\n" +
-	"\x04mark\x18\x04 \x01(\rR\x04mark\"\x85\x02\n" +
+	"\x04mark\x18\x04 \x01(\rR\x04mark\"\xf6\x01\n" +
 	"\x03Why\x12\x13\n" +
 	"\x0fWHY_UNSPECIFIED\x10\x00\x12\r\n" +
 	"\tCOMMENTED\x10\x01\x12\v\n" +
@@ -1321,12 +1318,11 @@ const file_actors_feature_notices_notices_proto_rawDesc = "" +
 	"\tCANCELLED\x10\a\x12\f\n" +
 	"\bTOMORROW\x10\b\x12\x0e\n" +
 	"\n" +
-	"IN_AN_HOUR\x10\t\x12\x13\n" +
-	"\x0fREMOVAL_DECIDED\x10\x10\x12\x15\n" +
+	"IN_AN_HOUR\x10\t\x12\x15\n" +
 	"\x11REMOVAL_REQUESTED\x10\x11\x12\x11\n" +
 	"\rASKED_TO_JOIN\x10 \x12\f\n" +
 	"\bREPORTED\x10!\x12\r\n" +
-	"\tDISSOLVED\x10\":n\x9a\xb5\x18j\b\x84\x03\x1a%to notify you of replies and mentions*\x0eposts/activity0\x01@\x01J\x02\x06\x06R\fconversationR\x04postX\x01b\factivity_ttlr\x02at\"\xa9\x02\n" +
+	"\tDISSOLVED\x10\"\"\x04\b\x10\x10\x10:n\x9a\xb5\x18j\b\x84\x03\x1a%to notify you of replies and mentions*\x0eposts/activity0\x01@\x01J\x02\x06\x06R\fconversationR\x04postX\x01b\factivity_ttlr\x02at\"\xa9\x02\n" +
 	"\fUnseenAlerts\x123\n" +
 	"\x06alerts\x18\x01 \x03(\v2\x1b.kith.v1.UnseenAlerts.AlertR\x06alerts\x12\x17\n" +
 	"\aends_at\x18\x02 \x01(\x03R\x06endsAt\x1a\x91\x01\n" +

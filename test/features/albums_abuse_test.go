@@ -186,7 +186,7 @@ func TestAlbums_RemovedItemCannotReturn(t *testing.T) {
 	remove(maker, 2)
 	g.requestRemoval(g.people[3], 3)
 	remove(uploader, 3)
-	g.decideReport(g.people[0], g.reportItem(g.people[3], 4)[0], pb.CaseDecision_REMOVE)
+	g.decideReport(g.people[0], g.reportItem(g.people[3], 4)[1], pb.CaseDecision_REMOVE)
 	uploadAgain := func(like string) string {
 		ref := do[*pb.BeginFileResponse](g.server, uploader, "Files.Begin", &pb.BeginFileRequest{Bytes: 9}).Ref
 		g.CallInternal(uploader, "Files.Finish", &pb.FinishFileRequest{Ref: ref, Hash: []byte(like), Metadata: &pb.FileMetadata{Kind: pb.FileMetadata_IMAGE, Bytes: 9}})

@@ -103,9 +103,7 @@ browserTest('friends get a star and tags, which sort them on every device', asyn
 
 browserTest('staff correct a mistyped age, and erase a reported child', async () => {
   const server = await Server.start(
-    ...['ask_age=true', 'min_age=13', 'min_age_by_country=true'].map(
-      (s) => `tenants.demo.policy.${s}`,
-    ),
+    ...['ask_age=true', 'min_age=13', 'min_age_by_country=true'].map((s) => `tenants.demo.policy.${s}`),
     'tenants.demo.run_by=help@harbour.example',
   );
   const pages = [];
@@ -124,7 +122,11 @@ browserTest('staff correct a mistyped age, and erase a reported child', async ()
   };
   try {
     const call = (id, method, body) => server.call(server.token(id, 'another'), method, body);
-    const [uwe, mia, max] = [await born('uwe', 14, 'Germany'), await born('mia', 40, 'Spain'), await born('max', 40, 'Spain')];
+    const [uwe, mia, max] = [
+      await born('uwe', 14, 'Germany'),
+      await born('mia', 40, 'Spain'),
+      await born('max', 40, 'Spain'),
+    ];
     for (const page of [mia, max]) await page.getByRole('heading', { name: 'No chats yet' }).waitFor();
     for (const id of ['mia', 'max']) server.runCommand('staff', 'add', id, 'moderator', 'support');
 
@@ -144,15 +146,13 @@ browserTest('staff correct a mistyped age, and erase a reported child', async ()
 
     await call('uwe', 'Ages.Report', { user_id: 'kid', reason: 'This is my child, who is eleven' });
     await openCase(mia, 'Moderation');
-    await decide(mia, 'Erase as underage', 'Confirmed', (form) => form.getByText('Declared age: 18 or older').waitFor());
+    await decide(mia, 'Erase as underage', 'Confirmed', (form) =>
+      form.getByText('Declared age: 18 or older').waitFor(),
+    );
     await max.reload();
     await openCase(max, 'Moderation');
     await approve(max);
-    await until(
-      true,
-      async () =>
-        (await call('mia', 'People.Get', { user_ids: ['kid'] })).people[0].gone,
-    );
+    await until(true, async () => (await call('mia', 'People.Get', { user_ids: ['kid'] })).people[0].gone);
   } finally {
     await Promise.all(pages.map((page) => page.close()));
     await server.stop();

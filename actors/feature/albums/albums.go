@@ -220,7 +220,7 @@ func check(v *entity.View, report func(sentence string)) {
 		if !conversation.MessageExists(v, key.Seq) {
 			report(fmt.Sprintf("album %d has no post", key.Seq))
 		}
-		for item, entry := range conversation.AlbumEntries.Scan(v, pb.AlbumEntryBySeq(key.Seq)) {
+		for item := range conversation.AlbumEntries.Scan(v, pb.AlbumEntryBySeq(key.Seq)) {
 			if item.Id > row.LastId {
 				report(fmt.Sprintf("item %d of album %d has an unassigned ID", item.Id, key.Seq))
 			}

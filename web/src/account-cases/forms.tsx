@@ -17,7 +17,12 @@ export const CorrectAgeFields = ({ case: c, set }: OutcomeFieldsProps) => (
     <DeclaredAge caseId={c.id!} />
     <p class="small soft">{strings.birthDateHint}</p>
     <label class="field">
-      <input type="date" required aria-label={strings.birthDate} onInput={(e) => set({ birth_date: e.currentTarget.value })} />
+      <input
+        type="date"
+        required
+        aria-label={strings.birthDate}
+        onInput={(e) => set({ birth_date: e.currentTarget.value })}
+      />
     </label>
   </>
 );
@@ -30,7 +35,10 @@ export const EraseUnderageFields = ({ case: c }: OutcomeFieldsProps) => (
 );
 
 function DeclaredAge({ caseId }: { caseId: number }) {
-  const [age] = useQuery(() => call('Ages.Review', { case_id: caseId }), () => false);
+  const [age] = useQuery(
+    () => call('Ages.Review', { case_id: caseId }),
+    () => false,
+  );
   if (!age.value) return null;
   const { band = 'AGE_UNKNOWN', min_age } = age.value;
   return <p>{joinLabels(strings.declaredAge(strings.bands[band]), min_age ? strings.minAge(min_age) : '')}</p>;

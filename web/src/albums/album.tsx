@@ -1,7 +1,7 @@
 // Renders an album post: a short preview in post lists, and the full grid when the post is open.
 
 import { call } from '../api/socket.ts';
-import type { AlbumItemView, PostItem } from '../api/types.gen.ts';
+import type { PostItem } from '../api/types.gen.ts';
 import { openFilePicker } from '../files/picker.ts';
 import { uploadProgress } from '../files/common.tsx';
 import { cancel } from '../files/send.ts';
@@ -140,7 +140,10 @@ function RemovalRequests({ album }: { album: Album }) {
           <Thumbnail album={album} of={one} />
           <p>{strings.hiddenForReview}</p>
           <p class="acts">
-            <button class="button little main" onClick={() => void enqueue('Albums.Remove', { conversation_id, seq, item_id: one.id! })}>
+            <button
+              class="button little main"
+              onClick={() => void enqueue('Albums.Remove', { conversation_id, seq, item_id: one.id! })}
+            >
               {strings.remove}
             </button>
           </p>

@@ -31,7 +31,8 @@ export const en = {
 
   requestRemoval: 'Request removal',
   removalTitle: 'Are you in this photo?',
-  removalHint: 'Ask the moderators to remove it. The photo is usually hidden until they decide, and the uploader isn’t told who asked.',
+  removalHint:
+    'Ask the moderators to remove it. The photo is usually hidden until they decide, and the uploader isn’t told who asked.',
   removalButton: 'Send request',
   removalRequests: plural('en', {
     one: 'Removal requested for # photo',

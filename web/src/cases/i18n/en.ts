@@ -44,7 +44,6 @@ export const en = {
     DISMISS: 'No action taken',
     REMOVE: 'Content removed',
     SANCTION: 'Action taken',
-    RESTORE_ACCESS: 'Access restored',
     CORRECT_AGE: 'Date of birth corrected',
     UPHOLD: 'Appeal declined',
     LIFT: 'Appeal accepted',

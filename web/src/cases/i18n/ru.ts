@@ -44,7 +44,6 @@ export const ru: Strings = {
     DISMISS: 'Меры не приняты',
     REMOVE: 'Материал удалён',
     SANCTION: 'Меры приняты',
-    RESTORE_ACCESS: 'Доступ восстановлен',
     CORRECT_AGE: 'Дата рождения исправлена',
     UPHOLD: 'Апелляция отклонена',
     LIFT: 'Апелляция удовлетворена',

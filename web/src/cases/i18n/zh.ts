@@ -44,7 +44,6 @@ export const zh: Strings = {
     DISMISS: '未采取措施',
     REMOVE: '内容已删除',
     SANCTION: '已采取措施',
-    RESTORE_ACCESS: '已恢复访问',
     CORRECT_AGE: '出生日期已更正',
     UPHOLD: '申诉未通过',
     LIFT: '申诉已通过',

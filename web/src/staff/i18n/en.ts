@@ -68,8 +68,6 @@ export const en = {
     DISMISS: 'Dismiss',
     REMOVE: 'Remove',
     SANCTION: 'Sanction',
-    RESTORE_ACCESS: 'Restore access',
-    ERASE_UNDERAGE: 'Erase as underage',
     CORRECT_AGE: 'Correct age',
     UPHOLD: 'Uphold',
     LIFT: 'Lift sanction',

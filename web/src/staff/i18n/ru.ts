@@ -67,8 +67,6 @@ export const ru: Strings = {
     DISMISS: 'Отклонить',
     REMOVE: 'Удалить',
     SANCTION: 'Применить санкцию',
-    RESTORE_ACCESS: 'Восстановить доступ',
-    ERASE_UNDERAGE: 'Удалить из-за возраста',
     CORRECT_AGE: 'Исправить возраст',
     UPHOLD: 'Оставить в силе',
     LIFT: 'Снять санкцию',

@@ -67,8 +67,6 @@ export const zh: Strings = {
     DISMISS: '不予处理',
     REMOVE: '删除',
     SANCTION: '处罚',
-    RESTORE_ACCESS: '恢复访问',
-    ERASE_UNDERAGE: '因年龄不足注销',
     CORRECT_AGE: '更正年龄',
     UPHOLD: '维持处罚',
     LIFT: '撤销处罚',
