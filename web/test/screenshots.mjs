@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { latLngToCell } from 'h3-js';
 import { Cluster } from './cluster.mjs';
 import { sampleVideo, sampleImage, sampleAudio, upload } from './samples.mjs';
+import { showAudit } from './screenshots-audit.mjs';
 import { showEncryption } from './screenshots-encryption.mjs';
 import { Server } from './server.mjs';
 import { shared, until, Fixture } from './fixture.mjs';
@@ -152,7 +153,7 @@ async function withTribes(ann, all) {
   await max.says(thread, 'That was me, and I had stopped for a seal.', { reply: { seq: rude } });
   await wang.says(thread, '洞里的光太美了！下次想带我妹妹一起去。');
   await elena.says(thread, 'Спасибо, что подождали меня у мыса. В следующий раз возьму весло полегче.');
-  await max.call('Reports.Send', { conversation_id, place_id: thread, seq: rude, reason: 'RULES', text: 'Rule 2' });
+  await max.call('Reports.Send', { conversation_id: thread, seq: rude, reason: 'RULES', text: 'Rule 2' });
   await ann.call('Favourites.Set', { conversation_id, seq, on: true, folder: 'Trips' });
   await priya.call('Messages.Send', {
     conversation_id: (await priya.call('Pages.Open', {})).conversation_id,
@@ -913,6 +914,9 @@ const screens = ({
       }).map(([name, part]) => [`tribes-${name}`, [`#/t/${tribe}/${part}`]]),
     ),
     ...Object.fromEntries(['activity', 'favourites', 'seen'].map((list) => [`tribes-${list}`, [`#/t/${list}`]])),
+    'tribes-case': [`#/t/${tribe}/reports`, (page) => page.locator('.case-queue a').first().click()],
+    'settings-help': ['#/settings/help'],
+    'settings-support': ['#/settings/help', (page) => page.locator('.help-row').first().click()],
     'tribes-events-wall': [`#/t/${events.tribe}`, (page) => page.locator('.posted .ticket').first().waitFor()],
     'tribes-events-list': [`#/t/${events.tribe}/events`],
     'tribes-events-mine': ['#/t/events'],
@@ -1144,6 +1148,7 @@ await rm(folder, { recursive: true, force: true });
 await mkdir(folder, { recursive: true });
 await shared.start();
 try {
+  if (only.test('audit')) await showAudit(folder, views);
   if (only.test('console-cluster')) await showCluster();
   if (only.test('encryption')) await showEncryption(folder, views);
   const fixture = new Fixture();

@@ -234,10 +234,29 @@ export interface Methods {
    * security log.
    */
   'Assistants.Audit': [AuditUsageRequest, ListUsageResponse];
-  /** Grant replaces a user's roles. */
-  'Staff.Grant': [GrantStaffRolesRequest, GrantStaffRolesResponse];
-  /** Roles returns the roles that the caller can use. */
+  /** Roles returns the roles that the caller can use. A server key that acts as a user has none. */
   'Staff.Roles': [StaffRolesRequest, StaffRolesResponse];
+  /** List returns all members of staff, sorted by user ID. It requires the ADMIN role. */
+  'Staff.List': [ListStaffRequest, ListStaffResponse];
+  /** Set replaces another user's roles, shortly after it returns. It requires the ADMIN role. */
+  'Staff.Set': [SetStaffRolesRequest, SetStaffRolesResponse];
+  /** Grant replaces a user's roles with a server key. The user need not have signed in yet. */
+  'Staff.Grant': [GrantStaffRolesRequest, GrantStaffRolesResponse];
+  /**
+   * List returns entries, newest first. It requires the AUDITOR role, and omits cases and confidential entries
+   * about the caller. With a filter, a page can be empty and still have a cursor.
+   */
+  'Audit.List': [ListAuditRequest, ListAuditResponse];
+  /**
+   * Mine returns the latest actions that concern the caller, newest first. It omits open cases and
+   * confidential orders, and does not identify the member of staff.
+   */
+  'Audit.Mine': [MyAuditRequest, MyAuditResponse];
+  /**
+   * Checkpoint returns a signed hash of the whole log. Store it outside the server, and pass it to
+   * `kith audit verify` later. It requires the AUDITOR role or a server key.
+   */
+  'Audit.Checkpoint': [AuditCheckpointRequest, AuditCheckpointResponse];
   /**
    * Create creates a user, even if sign-up is closed. If the user already exists, it changes nothing and
    * returns `created` as false.
@@ -250,10 +269,10 @@ export interface Methods {
   'Users.Get': [GetUserRequest, GetUserResponse];
   /**
    * Suspend disconnects a user and blocks their access until Reinstate is called. A suspended user can
-   * still export their data and delete their account.
+   * still appeal, contact support, export their data and delete their account.
    */
   'Users.Suspend': [SuspendUserRequest, SuspendUserResponse];
-  /** Reinstate lifts a user's suspension. It does nothing if the user is not suspended. */
+  /** Reinstate lifts all of a user's suspensions. It does nothing if the user is not suspended. */
   'Users.Reinstate': [ReinstateUserRequest, ReinstateUserResponse];
   /**
    * Token issues an access token for a user, in stored tenants and in tenants with `accounts = "kith"`.
@@ -1555,6 +1574,23 @@ export interface Methods {
    */
   'Rooms.Attributes': [RoomAttributesRequest, RoomAttributesResponse];
   /**
+   * List returns the caller's sanctions: active ones first, then newest first. It never identifies a
+   * reporter or a reviewer.
+   */
+  'Sanctions.List': [ListSanctionsRequest, ListSanctionsResponse];
+  /**
+   * Appeal asks another reviewer to lift one of the caller's sanctions. It opens a case whose ID is the
+   * sanction's ID. A sanction can be appealed once, while it is active or within 180 days of the decision.
+   */
+  'Sanctions.Appeal': [AppealSanctionRequest, AppealSanctionResponse];
+  /**
+   * History lists the sanctions of the user that a case is about. The case must be in the moderation queue,
+   * and the caller must have claimed it.
+   */
+  'Sanctions.History': [SanctionHistoryRequest, ListSanctionsResponse];
+  /** Lift undoes one of the sanctions that History returns, without an appeal. The case can be closed. */
+  'Sanctions.Lift': [LiftSanctionRequest, LiftSanctionResponse];
+  /**
    * Open returns the caller's saved messages chat. The first call creates it and adds it to the chat list.
    * Use Messages.Send to write a note, and Messages.Forward to save a message. `edit_window` does not apply
    * to notes.
@@ -1901,6 +1937,10 @@ export type Query =
   | 'Assistants.Grants'
   | 'Assistants.Usage'
   | 'Staff.Roles'
+  | 'Staff.List'
+  | 'Audit.List'
+  | 'Audit.Mine'
+  | 'Audit.Checkpoint'
   | 'Users.Get'
   | 'Favourites.List'
   | 'Browsing.List'
@@ -1997,6 +2037,8 @@ export type Query =
   | 'Rooms.People'
   | 'Rooms.Statuses'
   | 'Rooms.Attributes'
+  | 'Sanctions.List'
+  | 'Sanctions.History'
   | 'Search.Messages'
   | 'Search.Within'
   | 'Search.Names'
@@ -2044,6 +2086,9 @@ export interface Events {
   AnswerChunk: AnswerChunk;
   AnswerEnded: AnswerEnded;
   GrantsChanged: GrantsChanged;
+  StaffRolesChanged: StaffRolesChanged;
+  StaffAlerted: StaffAlerted;
+  AuditCheckpointSigned: AuditCheckpointSigned;
   CaseQueued: CaseQueued;
   CaseDeadlineAlert: CaseDeadlineAlert;
   FavouritesChanged: FavouritesChanged;
@@ -2139,6 +2184,9 @@ export interface Events {
   RoomChanged: RoomChanged;
   RoomAttributeSet: RoomAttributeSet;
   RoomStatusChanged: RoomStatusChanged;
+  SanctionImposed: SanctionImposed;
+  SanctionLifted: SanctionLifted;
+  AccountLimitChanged: AccountLimitChanged;
   CredentialsChanged: CredentialsChanged;
   SignedIn: SignedIn;
   StickersChanged: StickersChanged;
@@ -3847,28 +3895,58 @@ export interface UseItem {
   texts?: UseTexts;
 }
 
-export type SanctionKind =
-  | 'KIND_UNSPECIFIED'
-  /** The user cannot contact strangers or write in public places. */
-  | 'LIMITED'
-  /** The user can only use cases, export their data and delete their account. */
-  | 'SUSPENDED'
-  /** The user's content was deleted. */
-  | 'REMOVED'
-  /** The user's tribe, channel, group or page is no longer public. */
-  | 'DELISTED';
+export type StaffRolesRequest = Record<string, never>;
+
+export interface StaffRolesResponse {
+  roles?: StaffMemberRole[];
+  /** Whether the caller has roles that they cannot use until they turn on two-step verification. */
+  second_factor_required?: boolean;
+}
+
+export type ListStaffRequest = Record<string, never>;
+
+export interface ListStaffResponse {
+  members?: StaffRosterEntry[];
+}
+
+export interface SetStaffRolesRequest {
+  request_id?: string;
+  user_id?: string;
+  /** An empty list removes the user from the staff. */
+  roles?: StaffMemberRole[];
+}
+
+export type SetStaffRolesResponse = Record<string, never>;
 
 export interface GrantStaffRolesRequest {
   request_id?: string;
   user_id: string;
+  /** An empty list removes the user from the staff. */
   roles?: StaffMemberRole[];
 }
 
 export type GrantStaffRolesResponse = Record<string, never>;
 
-export type StaffRolesRequest = Record<string, never>;
+/** StaffRolesChanged is sent to a user when their roles change. Call Staff.Roles to get them. */
+export type StaffRolesChanged = Record<string, never>;
 
-export interface StaffRolesResponse {
+export type StaffAlertedReason =
+  | 'REASON_UNSPECIFIED'
+  | 'SEVERE'
+  | 'NEEDS_APPROVAL'
+  | 'DUE_SOON'
+  | 'OVERDUE';
+
+/** StaffAlerted is sent to the staff of a queue when one of its cases needs attention. */
+export interface StaffAlerted {
+  case_id?: number;
+  queue?: StaffMemberRole;
+  reason?: StaffAlertedReason;
+}
+
+/** A StaffRosterEntry is the tenant's copy of a user's roles, for lists and alerts. It grants no access. */
+export interface StaffRosterEntry {
+  user_id?: string;
   roles?: StaffMemberRole[];
 }
 
@@ -3884,6 +3962,95 @@ export type StaffMemberRole =
   | 'AUDITOR'
   /** Grants roles. */
   | 'ADMIN';
+
+export interface ListAuditRequest {
+  /** The cursor from the previous response. Omit it for the first page. */
+  cursor?: string;
+  /** The page size, up to 100. */
+  limit?: number;
+  /** Returns only entries by or about this user, who may have been erased. */
+  user_id?: string;
+  /** Returns only the entries of this case. */
+  case_id?: number;
+}
+
+export interface ListAuditResponseItem {
+  entry?: AuditEntry;
+  /** The user ID of `entry.actor`. Empty if that account has been erased. */
+  actor_id?: string;
+  /** The user ID of `entry.subject`. Empty if that account has been erased. */
+  subject_id?: string;
+}
+
+export interface ListAuditResponse {
+  items?: ListAuditResponseItem[];
+  /** The cursor for the next page. Empty on the last page. */
+  cursor?: string;
+}
+
+export type MyAuditRequest = Record<string, never>;
+
+export interface MyAuditResponse {
+  /** Up to 200 entries, with only `at`, `actor_type`, `role` and `action`. */
+  entries?: AuditEntry[];
+}
+
+export type AuditCheckpointRequest = Record<string, never>;
+
+export interface AuditCheckpointResponse {
+  /** A signed note, as defined by golang.org/x/mod/sumdb/note. */
+  checkpoint?: string;
+  /** The number of entries that it covers. */
+  size?: number;
+  /** The public key, in the format of that package. */
+  verifier_key?: string;
+}
+
+/** AuditCheckpointSigned is sent within a minute of a new entry in the audit log. Only webhooks receive it. */
+export interface AuditCheckpointSigned {
+  /** As in Audit.Checkpoint. */
+  checkpoint?: string;
+  size?: number;
+}
+
+export type AuditEntryActorType =
+  | 'ACTOR_TYPE_UNSPECIFIED'
+  | 'USER'
+  | 'SERVER_KEY'
+  /** A person who uses the command line or the console. */
+  | 'OPERATOR'
+  | 'SYSTEM';
+
+/**
+ * An AuditEntry records one action. It has no content, and refers to users by number, because it outlives
+ * their accounts.
+ */
+export interface AuditEntry {
+  /** The position in the log, from 0. */
+  index?: number;
+  /** Unix milliseconds. */
+  at?: number;
+  actor_type?: AuditEntryActorType;
+  /** For a user, their number. */
+  actor?: number;
+  /** The name of the server key, or the operator's OS account. */
+  actor_name?: string;
+  /** The role in which a user acted. */
+  role?: StaffMemberRole;
+  /** Such as "case.read". The staff guide lists the actions. */
+  action?: string;
+  case_id?: number;
+  /** The number of the user that the action concerns, or 0. */
+  subject?: number;
+  /** Such as the new roles, the name of a key, or an operator's reason. */
+  detail?: string;
+  /** Whether the subject must not learn of the entry. */
+  confidential?: boolean;
+  /** Whether the policy waived second approvers at the time. */
+  single_staff?: boolean;
+  /** Keeps a checkpoint's holder from guessing the entry. Clients do not receive it. */
+  salt?: string;
+}
 
 export type CaseKind =
   | 'KIND_UNSPECIFIED'
@@ -3944,6 +4111,8 @@ export interface Case {
   severe?: boolean;
   /** Whether a detector reported the item. */
   automated?: boolean;
+  /** Whether a legal order forbids telling the user about the case. */
+  confidential?: boolean;
   reporters?: number;
   opened_at?: number;
   due_at?: number;
@@ -3993,6 +4162,58 @@ export interface CaseSubject {
   edited_at?: number;
 }
 
+export type SanctionKind =
+  | 'KIND_UNSPECIFIED'
+  /** The user cannot contact strangers or write in public places. */
+  | 'LIMITED'
+  /** The user can only use cases, export their data and delete their account. */
+  | 'SUSPENDED'
+  /** The user's content was deleted. */
+  | 'REMOVED'
+  /** Non-members can no longer find or read the user's tribe, channel, group or page. */
+  | 'DELISTED';
+
+export type SanctionState =
+  | 'STATE_UNSPECIFIED'
+  | 'ACTIVE'
+  /** It has expired. A removal has this state from the start. */
+  | 'ENDED'
+  | 'LIFTED';
+
+/** A Sanction is a measure against a user or their content. All times are Unix milliseconds. */
+export interface Sanction {
+  /** Also the ID of its appeal's case. */
+  id?: number;
+  kind?: SanctionKind;
+  /** The case that led to it, or 0. The user cannot read that case. */
+  case_id?: number;
+  /** The reviewer's explanation. It can be empty for a removal in a tribe, or for an automated sanction. */
+  statement?: string;
+  at?: number;
+  /** Zero if it does not expire. */
+  until?: number;
+  /** Whether it was imposed without review by a person. */
+  automated?: boolean;
+  state?: SanctionState;
+  ended_at?: number;
+  /** The rule that was broken, if known. */
+  rule?: CaseReason;
+  /** The type of the item that broke it. */
+  subject?: CaseSubjectType;
+  /** Whether that item was deleted. */
+  content_removed?: boolean;
+  /** With DELISTED, the conversation. */
+  conversation_id?: number;
+  /** The tribe whose moderator decided, or 0 for staff. */
+  tribe_id?: number;
+  /** A keyed hash of the reviewer's ID. Clients do not receive it. */
+  reviewer?: number;
+  /** Unspecified if the user has not appealed. */
+  appeal_state?: CaseState;
+  /** Whether the user can appeal now. Set only in lists. */
+  appealable?: boolean;
+}
+
 export type CaseEntryType =
   | 'TYPE_UNSPECIFIED'
   /** From the requester. */
@@ -4024,6 +4245,8 @@ export interface CaseEntry {
   staff_only?: boolean;
   text?: string;
   reason?: CaseReason;
+  /** In the first entry of an appeal, the appealed sanction. */
+  sanction?: Sanction;
   evidence?: Evidence;
   decision?: CaseDecision;
 }
@@ -4096,6 +4319,8 @@ export interface CaseDecision {
   lost_user_id?: string;
   /** With SANCTION. */
   sanction?: SanctionKind;
+  /** With SANCTION: the rule that was broken. Defaults to the case's reason. */
+  rule?: CaseReason;
   /** With SANCTION. Zero means until it is lifted. */
   duration_hours?: number;
   /** With SANCTION: also deletes the reported content. */
@@ -4252,6 +4477,8 @@ export interface BrowsingRecord {
 
 export interface OpenCaseRequest {
   request_id: string;
+  /** For LEGAL: the order forbids telling the user, so Audit.Mine omits the case. */
+  confidential?: boolean;
   /** SUPPORT, RIGHTS, LEGAL or INCIDENT. */
   kind?: CaseKind;
   /** Up to 4,096 characters. */
@@ -5041,7 +5268,7 @@ export type Requirement =
   | 'HAVE_GUARDIAN'
   /** The account is scheduled for deletion. Accounts.CancelDelete restores it. */
   | 'KEEP_ACCOUNT'
-  /** The user is suspended. Only the operator or the app's backend can lift the suspension. */
+  /** The user is suspended. Sanctions.List has the details, and Sanctions.Appeal contests it. */
   | 'BE_REINSTATED';
 
 export type RequirementsRequest = Record<string, never>;
@@ -9615,6 +9842,64 @@ export interface RoomStatus {
 export interface RoomAttribute {
   key?: string;
   value?: string;
+}
+
+export interface ListSanctionsRequest {
+  /** The cursor from the previous response. Omit it for the first page. */
+  cursor?: string;
+}
+
+export interface ListSanctionsResponse {
+  sanctions?: Sanction[];
+  /** The cursor for the next page. Empty on the last page. */
+  cursor?: string;
+}
+
+export interface AppealSanctionRequest {
+  sanction_id: number;
+  request_id?: string;
+  /** Why the decision is wrong, in up to 4,096 characters. */
+  text?: string;
+}
+
+export interface AppealSanctionResponse {
+  case_id?: number;
+  /** The deadline for the decision, in Unix milliseconds. */
+  due_at?: number;
+}
+
+export interface SanctionHistoryRequest {
+  case_id: number;
+  /** The cursor from the previous response. Omit it for the first page. */
+  cursor?: string;
+}
+
+export interface LiftSanctionRequest {
+  case_id: number;
+  request_id?: string;
+  sanction_id?: number;
+  /** The reason, which is added to the case as a note for staff. */
+  text?: string;
+}
+
+export type LiftSanctionResponse = Record<string, never>;
+
+/** SanctionImposed is sent to a user who receives a sanction. It omits the statement. */
+export interface SanctionImposed {
+  sanction?: Sanction;
+}
+
+/** SanctionLifted is sent to a user when a sanction is undone, but not when it expires. It omits the statement. */
+export interface SanctionLifted {
+  sanction?: Sanction;
+}
+
+/**
+ * AccountLimitChanged is sent to a user when their first active LIMITED sanction starts, and when the last
+ * one ends.
+ */
+export interface AccountLimitChanged {
+  limited?: boolean;
 }
 
 export interface OpenSavedMessagesRequest {

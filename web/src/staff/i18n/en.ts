@@ -81,6 +81,7 @@ export const en = {
     DISCLOSE: 'Disclose',
     NOTIFY: 'Notify users',
     RESTORE_ACCESS: 'Restore access',
+    ERASE_UNDERAGE: 'Erase as underage',
   },
   statement: 'Explanation',
   optionalNote: 'Note (optional)',
