@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { latLngToCell } from 'h3-js';
 import { Cluster } from './cluster.mjs';
 import { sampleVideo, sampleImage, sampleAudio, upload } from './samples.mjs';
+import { showAccountCases } from './screenshots-account-cases.mjs';
 import { showAudit } from './screenshots-audit.mjs';
 import { showEncryption } from './screenshots-encryption.mjs';
 import { Server } from './server.mjs';
@@ -1148,6 +1149,7 @@ await rm(folder, { recursive: true, force: true });
 await mkdir(folder, { recursive: true });
 await shared.start();
 try {
+  if (only.test('account-cases')) await showAccountCases(folder, views);
   if (only.test('audit')) await showAudit(folder, views);
   if (only.test('console-cluster')) await showCluster();
   if (only.test('encryption')) await showEncryption(folder, views);

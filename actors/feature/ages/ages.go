@@ -23,8 +23,8 @@ var Feature = entity.Feature{Name: "ages", Parts: []entity.Part{
 	entity.Command(report),
 	entity.Query(review),
 	entity.Query(getBand),
-	trust.DefineOutcome(pb.CaseDecision_CORRECT_AGE, correctAgeOutcome),
-	trust.DefineOutcome(pb.CaseDecision_ERASE_UNDERAGE, eraseUnderageOutcome),
+	trust.DefineOutcome(pb.CaseDecision_CORRECT_AGE, correctAgeOutcome()),
+	trust.DefineOutcome(pb.CaseDecision_ERASE_UNDERAGE, eraseUnderageOutcome()),
 
 	entity.Command(correct),
 	entity.Command(eraseUnderage),

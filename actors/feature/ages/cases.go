@@ -15,30 +15,36 @@ const (
 	reportQuotaName                 = "age reports"
 )
 
-var caseKinds = []pb.Case_Kind{pb.Case_REPORT, pb.Case_SUPPORT, pb.Case_RIGHTS}
-
-var correctAgeOutcome = trust.Outcome{
-	Kinds: caseKinds, Offered: canDecideAge,
-	Validate: func(tx *entity.Tx, _ *pb.Case, d *pb.CaseDecision) error {
-		age, err := ageOf(tx, d.BirthDate, "")
-		if age.GetRefusedUntil() != 0 {
-			return errUnderageEraseRequired
-		}
-		return err
-	},
-	Apply: func(tx *entity.Tx, c *pb.Case, d *pb.CaseDecision) error {
-		tx.Tell(tx.Person(c.About).Ref(), &pb.CorrectAgeRequest{UserId: c.About, BirthDate: d.BirthDate})
-		return nil
-	},
+func caseKinds() []pb.Case_Kind {
+	return []pb.Case_Kind{pb.Case_REPORT, pb.Case_SUPPORT, pb.Case_RIGHTS}
 }
 
-var eraseUnderageOutcome = trust.Outcome{
-	Kinds: caseKinds, Offered: canDecideAge,
-	NeedsApproval: func(entity.Viewer, *pb.Case) bool { return true },
-	Apply: func(tx *entity.Tx, c *pb.Case, _ *pb.CaseDecision) error {
-		tx.Tell(tx.Person(c.About).Ref(), &pb.EraseUnderageRequest{})
-		return nil
-	},
+func correctAgeOutcome() trust.Outcome {
+	return trust.Outcome{
+		Kinds: caseKinds(), Offered: canDecideAge,
+		Validate: func(tx *entity.Tx, _ *pb.Case, d *pb.CaseDecision) error {
+			age, err := ageOf(tx, d.BirthDate, "")
+			if age.GetRefusedUntil() != 0 {
+				return errUnderageEraseRequired
+			}
+			return err
+		},
+		Apply: func(tx *entity.Tx, c *pb.Case, d *pb.CaseDecision) error {
+			tx.Tell(tx.Person(c.About).Ref(), &pb.CorrectAgeRequest{UserId: c.About, BirthDate: d.BirthDate})
+			return nil
+		},
+	}
+}
+
+func eraseUnderageOutcome() trust.Outcome {
+	return trust.Outcome{
+		Kinds: caseKinds(), Offered: canDecideAge,
+		NeedsApproval: func(entity.Viewer, *pb.Case) bool { return true },
+		Apply: func(tx *entity.Tx, c *pb.Case, _ *pb.CaseDecision) error {
+			tx.Tell(tx.Person(c.About).Ref(), &pb.EraseUnderageRequest{})
+			return nil
+		},
+	}
 }
 
 // canDecideAge excludes support staff, who see no account data, and server keys, which need the users scope

@@ -10,27 +10,29 @@ import (
 // An owner who cannot recover their account signs up again and contacts support. Privacy staff then move the
 // new account's login name to the lost account. Signing up has verified that name, so staff never handle an
 // address or a secret.
-var restoreAccessOutcome = trust.Outcome{
-	Kinds: []pb.Case_Kind{pb.Case_RIGHTS},
-	Offered: func(v entity.Viewer, c *pb.Case) bool {
-		return !c.AboutErased && entity.AskOptional[*pb.HasLoginNameResponse](v, &pb.HasLoginNameRequest{UserId: c.About}).GetYes()
-	},
-	NeedsApproval: func(entity.Viewer, *pb.Case) bool { return true },
-	Validate: func(tx *entity.Tx, c *pb.Case, d *pb.CaseDecision) error {
-		if _, err := user.RequireOther(tx, d.LostUserId); err != nil {
+func restoreAccessOutcome() trust.Outcome {
+	return trust.Outcome{
+		Kinds: []pb.Case_Kind{pb.Case_RIGHTS},
+		Offered: func(v entity.Viewer, c *pb.Case) bool {
+			return !c.AboutErased && entity.AskOptional[*pb.HasLoginNameResponse](v, &pb.HasLoginNameRequest{UserId: c.About}).GetYes()
+		},
+		NeedsApproval: func(entity.Viewer, *pb.Case) bool { return true },
+		Validate: func(tx *entity.Tx, c *pb.Case, d *pb.CaseDecision) error {
+			if _, err := user.RequireOther(tx, d.LostUserId); err != nil {
+				return err
+			}
+			if d.LostUserId == c.About {
+				return entity.ErrFieldInvalid.With("lost_user_id", "must differ from the requester's new account")
+			}
+			_, err := entity.Ask[*pb.GetUserResponse](tx, &pb.GetUserRequest{UserId: d.LostUserId})
 			return err
-		}
-		if d.LostUserId == c.About {
-			return entity.ErrFieldInvalid.With("lost_user_id", "must differ from the requester's new account")
-		}
-		_, err := entity.Ask[*pb.GetUserResponse](tx, &pb.GetUserRequest{UserId: d.LostUserId})
-		return err
-	},
-	Apply: func(tx *entity.Tx, c *pb.Case, d *pb.CaseDecision) error {
-		trust.Audit(tx, "account.restore", &pb.Case{Id: c.Id, Kind: c.Kind, Queue: c.Queue, About: d.LostUserId})
-		tx.Tell(tx.Person(c.About).Ref(), &pb.MoveLoginNameRequest{To: d.LostUserId})
-		return nil
-	},
+		},
+		Apply: func(tx *entity.Tx, c *pb.Case, d *pb.CaseDecision) error {
+			trust.Audit(tx, "account.restore", &pb.Case{Id: c.Id, Kind: c.Kind, Queue: c.Queue, About: d.LostUserId})
+			tx.Tell(tx.Person(c.About).Ref(), &pb.MoveLoginNameRequest{To: d.LostUserId})
+			return nil
+		},
+	}
 }
 
 func hasLoginName(v *entity.View, _ *pb.HasLoginNameRequest) (*pb.HasLoginNameResponse, error) {

@@ -69,7 +69,7 @@ var Feature = entity.Feature{Name: "signin", Parts: []entity.Part{
 	entity.Command(finishReclaim),
 	entity.Command(rejectReclaim),
 
-	trust.DefineOutcome(pb.CaseDecision_RESTORE_ACCESS, restoreAccessOutcome),
+	trust.DefineOutcome(pb.CaseDecision_RESTORE_ACCESS, restoreAccessOutcome()),
 	entity.Query(hasLoginName),
 	entity.Command(moveLoginName),
 	entity.Command(restoreAccess),
