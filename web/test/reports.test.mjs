@@ -135,7 +135,7 @@ browserTest('cases: a user chats with support, and two reviewers take turns', as
   await until(true, maxClaims);
   await openCase(mia.page, 'Support');
   await view.getByText('Max is working on this case').waitFor();
-  assert.equal(await button(view, 'Answer').count(), 0);
+  assert.equal(await button(view, /Answer/).count(), 0);
   await button(view, 'Add note').click();
   await view.getByRole('textbox').fill('Too late');
   const decided = view.getByText('Max has already decided this case');

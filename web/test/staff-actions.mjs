@@ -29,11 +29,12 @@ export async function openCase(page, queue, hasText) {
 
 /** decide submits the form of an action in the open case. `fill` receives the form, to set its other fields. */
 export async function decide(page, action, text, fill) {
-  await button(page.getByRole('group', { name: 'Actions' }), action).click();
+  const name = new RegExp(`^${action}`);
+  await button(page.getByRole('group', { name: 'Actions' }), name).click();
   const form = page.getByRole('form', { name: action });
   await fill?.(form);
   if (text) await form.getByRole('textbox').last().fill(text);
-  await button(form, action).click();
+  await button(form, name).click();
   await form.waitFor({ state: 'detached' });
 }
 

@@ -24,6 +24,10 @@ export async function fetchCase(case_id: number, review = false): Promise<Loaded
   const entries: CaseEntry[] = [];
   for (let cursor = ''; ; ) {
     const page = await request('Cases.Get', { case_id, review, cursor });
+    for (const { evidence } of page.entries ?? []) {
+      // In a secret chat, the sender chooses the time. Formatting an invalid date would throw.
+      if (evidence && Number.isNaN(new Date(evidence.sent_at ?? 0).getTime())) evidence.sent_at = undefined;
+    }
     entries.push(...(page.entries ?? []));
     if (!page.cursor) return { case: page.case!, entries, outcomes: page.outcomes ?? [] };
     cursor = page.cursor;

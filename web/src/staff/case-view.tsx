@@ -93,7 +93,7 @@ const Title = ({ case: c, tribe }: { case: Case; tribe?: number }) => (
       </button>
     )}
     <div class="grow">
-      <h2 class="who cut">{joinLabels(caseTitle(c), label(common.subjects, c.subject?.type))}</h2>
+      <h1 class="who cut">{joinLabels(caseTitle(c), label(common.subjects, c.subject?.type))}</h1>
       <p class="small soft cut">{joinLabels(c.about_erased ? t.deletedAccount : actorName(c.about), `#${c.id}`)}</p>
     </div>
     {tribe && c.about && (

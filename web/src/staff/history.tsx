@@ -15,12 +15,13 @@ import { outcomes } from './outcomes.ts';
 import { strings } from './strings.ts';
 
 export function CaseHistory({ case: c, entries }: LoadedCase) {
+  const severe = c.severe || c.reason === 'CHILD_SAFETY' || c.reason === 'ILLEGAL'; // An appeal has only the reason.
   const revealed = useSignal(false);
   const toggle = () => {
     revealed.value = !revealed.value;
   };
-  useShortcuts(c.severe ? [{ key: 'v', name: strings.toggleMedia, act: toggle }] : []);
-  const cover = c.severe && !revealed.value && (
+  useShortcuts(severe ? [{ key: 'v', name: strings.toggleMedia, act: toggle }] : []);
+  const cover = severe && !revealed.value && (
     <button class="evidence-cover" aria-keyshortcuts="v" onClick={toggle}>
       <Icon name="eye" />
       <b>{strings.reveal}</b>
@@ -31,7 +32,7 @@ export function CaseHistory({ case: c, entries }: LoadedCase) {
   const copies = entries.filter((e) => e.evidence).sort((a, b) => isContext(b) - isContext(a));
   return (
     <>
-      {copies.length > 0 && <h3 class="day">{strings.evidence}</h3>}
+      {copies.length > 0 && <h2 class="day">{strings.evidence}</h2>}
       {copies.map(({ seq, author, evidence = {} }) => (
         <CaseBubble
           key={seq}
@@ -52,7 +53,7 @@ export function CaseHistory({ case: c, entries }: LoadedCase) {
           <EvidenceContent evidence={evidence} caseId={c.id!} author={author} cover={cover} />
         </CaseBubble>
       ))}
-      <h3 class="day">{strings.history}</h3>
+      <h2 class="day">{strings.history}</h2>
       {entries
         .filter((e) => !e.evidence)
         .map((entry) => (

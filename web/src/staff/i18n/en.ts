@@ -71,7 +71,7 @@ export const en = {
     CORRECT_AGE: 'Correct age',
     UPHOLD: 'Uphold',
     LIFT: 'Lift sanction',
-    ANSWER: 'Answer',
+    ANSWER: 'Answer and close',
     REFUSE: 'Refuse',
     EXPORT: 'Export data',
     CORRECT: 'Correct data',
