@@ -17,6 +17,11 @@ func onCaseUpdated(tx *entity.Tx, e *pb.CaseUpdated) error {
 	return nil
 }
 
+func onStaffAlerted(tx *entity.Tx, _ *pb.StaffAlerted) error {
+	alertUnlessSilenced(tx, pb.PushNotice_STAFF)
+	return nil
+}
+
 // alertUnlessSilenced pushes an alert to all of the user's devices, even while the account is suspended.
 // Unlike a security alert, it respects the notification settings.
 func alertUnlessSilenced(tx *entity.Tx, alert pb.PushNotice_SecurityAlert) {
