@@ -29,7 +29,7 @@ export const en = {
   automated: 'Automatically, without human review',
   ends: 'Ends',
   indefinite: 'No end date',
-  limitedNotice: 'Your account is limited. You can’t contact strangers or write in public places.',
+  limitedNotice: 'Your account is limited.',
   contentNotice: 'Moderators removed or hid some of your content.',
   details: 'Details',
   appeal: 'Appeal',

@@ -29,7 +29,7 @@ export const zh: Strings = {
   automated: '系统自动处理，未经人工审核',
   ends: '结束时间',
   indefinite: '无限期',
-  limitedNotice: '你的账号已受限，无法联系陌生人或在公开场合发言。',
+  limitedNotice: '你的账号已受限。',
   contentNotice: '审核员删除或下架了你的部分内容。',
   details: '详情',
   appeal: '申诉',
