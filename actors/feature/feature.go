@@ -18,6 +18,7 @@ import (
 	"kith/actors/feature/consents"
 	"kith/actors/feature/contacts"
 	"kith/actors/feature/devices"
+	"kith/actors/feature/diagnostics"
 	"kith/actors/feature/dialogs"
 	"kith/actors/feature/directs"
 	"kith/actors/feature/discovery"
@@ -122,6 +123,7 @@ var All = []entity.Feature{
 	typing.Feature,
 	rooms.Feature,
 	translations.Feature,
+	diagnostics.Feature,
 	timers.Feature,
 	modes.Feature,
 	live.Feature,
