@@ -915,6 +915,7 @@ const screens = ({
     ),
     ...Object.fromEntries(['activity', 'favourites', 'seen'].map((list) => [`tribes-${list}`, [`#/t/${list}`]])),
     'tribes-case': [`#/t/${tribe}/reports`, (page) => page.locator('.case-queue a').first().click()],
+    'settings-status': ['#/settings/status'],
     'settings-help': ['#/settings/help'],
     'settings-support': ['#/settings/help', (page) => page.locator('.help-row').first().click()],
     'tribes-events-wall': [`#/t/${events.tribe}`, (page) => page.locator('.posted .ticket').first().waitFor()],

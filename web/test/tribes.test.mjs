@@ -187,9 +187,9 @@ browserTest(
     await bob.page.getByText('You’ve been banned').waitFor();
     assert.equal(await post(bob, 'Nineteen').count(), 0, 'who is banned still reads a post');
     await fixture.screenshot(bob, 'tribes-banned');
-    await goes(bob, '#/t/activity');
+    await bob.page.getByRole('status').filter({ hasText: 'Moderators removed' }).getByRole('link').click();
     await bob.page.getByText('Rule 2: be kind').waitFor();
-    await fixture.screenshot(bob, 'tribes-activity');
+    await fixture.screenshot(bob, 'tribes-removal');
     await visits(ann, 'Members');
     await button(ann, 'Options for Cat').click();
     await ann.page.getByRole('menuitem', { name: 'Report' }).click();
