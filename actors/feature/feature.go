@@ -53,6 +53,7 @@ import (
 	"kith/actors/feature/receipts"
 	"kith/actors/feature/reminders"
 	"kith/actors/feature/reports"
+	"kith/actors/feature/rights"
 	"kith/actors/feature/rooms"
 	"kith/actors/feature/sanctions"
 	"kith/actors/feature/saved"
@@ -132,6 +133,7 @@ var All = []entity.Feature{
 	cases.Feature,
 	sanctions.Feature,
 	accounts.Feature,
+	rights.Feature,
 	accessories.Feature,
 	encounters.Feature,
 	places.Feature,

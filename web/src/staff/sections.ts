@@ -2,6 +2,7 @@
 
 import type { ComponentType } from 'preact';
 import type { StaffMemberRole } from '../api/types.gen.ts';
+import { newCaseSection } from '../rights/new-case.tsx';
 import { AuditLog } from '../audit/log.tsx';
 import { strings as audit } from '../audit/strings.ts';
 import { Team } from '../audit/team.tsx';
@@ -17,6 +18,7 @@ export interface Section {
 
 /** sections are in menu order. A section's URL is #/staff/KEY. */
 export const sections: Record<string, Section> = {
+  letters: newCaseSection,
   team: { icon: 'people', roles: ['ADMIN'], title: () => audit.team, Page: Team },
   audit: { icon: 'eye', roles: ['AUDITOR'], title: () => audit.auditLog, Page: AuditLog },
 };
