@@ -627,6 +627,9 @@ type Case struct {
 	Automated    bool                    `protobuf:"varint,11,opt,name=automated,proto3" json:"automated,omitempty"`           // Whether a detector reported the item.
 	Confidential bool                    `protobuf:"varint,30,opt,name=confidential,proto3" json:"confidential,omitempty"`     // Whether a legal order forbids telling the user about the case.
 	Reporters    uint32                  `protobuf:"varint,12,opt,name=reporters,proto3" json:"reporters,omitempty"`
+	Request      *PrivacyRequest         `protobuf:"bytes,45,opt,name=request,proto3" json:"request,omitempty"`                             // For RIGHTS, unless the case began as a support request.
+	Copies       []*DataCopy             `protobuf:"bytes,46,rep,name=copies,proto3" json:"copies,omitempty"`                               // The copies of a legal hold, or the export for a letter.
+	CopiesUntil  int64                   `protobuf:"varint,47,opt,name=copies_until,json=copiesUntil,proto3" json:"copies_until,omitempty"` // When the copies are deleted, unless the case is closed first.
 	OpenedAt     int64                   `protobuf:"varint,13,opt,name=opened_at,json=openedAt,proto3" json:"opened_at,omitempty"`
 	DueAt        int64                   `protobuf:"varint,14,opt,name=due_at,json=dueAt,proto3" json:"due_at,omitempty"`
 	Extended     bool                    `protobuf:"varint,15,opt,name=extended,proto3" json:"extended,omitempty"` // Whether the deadline has been extended.
@@ -762,6 +765,27 @@ func (x *Case) GetConfidential() bool {
 func (x *Case) GetReporters() uint32 {
 	if x != nil {
 		return x.Reporters
+	}
+	return 0
+}
+
+func (x *Case) GetRequest() *PrivacyRequest {
+	if x != nil {
+		return x.Request
+	}
+	return nil
+}
+
+func (x *Case) GetCopies() []*DataCopy {
+	if x != nil {
+		return x.Copies
+	}
+	return nil
+}
+
+func (x *Case) GetCopiesUntil() int64 {
+	if x != nil {
+		return x.CopiesUntil
 	}
 	return 0
 }
@@ -1318,7 +1342,13 @@ type CaseDecision struct {
 	Outcome CaseDecision_Outcome   `protobuf:"varint,1,opt,name=outcome,proto3,enum=kith.v1.CaseDecision_Outcome" json:"outcome,omitempty"`
 	// The explanation for the sanctioned user or the requester, up to 4,096 characters. Reporters do not
 	// receive it. Required except with DISMISS.
-	Statement     string        `protobuf:"bytes,2,opt,name=statement,proto3" json:"statement,omitempty"`
+	Statement  string             `protobuf:"bytes,2,opt,name=statement,proto3" json:"statement,omitempty"`
+	Correction *ProfileCorrection `protobuf:"bytes,45,opt,name=correction,proto3" json:"correction,omitempty"` // With CORRECT.
+	Scope      *HoldScope         `protobuf:"bytes,46,opt,name=scope,proto3" json:"scope,omitempty"`           // With HOLD. Omit it to copy all of the user's data.
+	Renew      bool               `protobuf:"varint,47,opt,name=renew,proto3" json:"renew,omitempty"`          // With HOLD: keeps the existing copies for 90 days from now, and makes no new one.
+	// With HOLD: keeps the case's deadline, because the order also requires a disclosure. Otherwise, the case is
+	// next due when the hold ends.
+	KeepDeadline  bool          `protobuf:"varint,48,opt,name=keep_deadline,json=keepDeadline,proto3" json:"keep_deadline,omitempty"`
 	BirthDate     string        `protobuf:"bytes,65,opt,name=birth_date,json=birthDate,proto3" json:"birth_date,omitempty"`             // With CORRECT_AGE, in the form YYYY-MM-DD. It is not stored.
 	LostUserId    string        `protobuf:"bytes,66,opt,name=lost_user_id,json=lostUserId,proto3" json:"lost_user_id,omitempty"`        // With RESTORE_ACCESS. Only the pending proposal stores it.
 	Sanction      Sanction_Kind `protobuf:"varint,3,opt,name=sanction,proto3,enum=kith.v1.Sanction_Kind" json:"sanction,omitempty"`     // With SANCTION.
@@ -1371,6 +1401,34 @@ func (x *CaseDecision) GetStatement() string {
 		return x.Statement
 	}
 	return ""
+}
+
+func (x *CaseDecision) GetCorrection() *ProfileCorrection {
+	if x != nil {
+		return x.Correction
+	}
+	return nil
+}
+
+func (x *CaseDecision) GetScope() *HoldScope {
+	if x != nil {
+		return x.Scope
+	}
+	return nil
+}
+
+func (x *CaseDecision) GetRenew() bool {
+	if x != nil {
+		return x.Renew
+	}
+	return false
+}
+
+func (x *CaseDecision) GetKeepDeadline() bool {
+	if x != nil {
+		return x.KeepDeadline
+	}
+	return false
 }
 
 func (x *CaseDecision) GetBirthDate() string {
@@ -1627,8 +1685,7 @@ var File_actors_trust_trust_proto protoreflect.FileDescriptor
 
 const file_actors_trust_trust_proto_rawDesc = "" +
 	"\n" +
-	"\x18actors/trust/trust.proto\x12\akith.v1\x1a&actors/feature/messages/messages.proto\x1a actors/feature/staff/staff.proto\x1a\x17actors/pb/options.proto\"\xf5\n" +
-	"\n" +
+	"\x18actors/trust/trust.proto\x12\akith.v1\x1a&actors/feature/messages/messages.proto\x1a!actors/feature/rights/holds.proto\x1a\"actors/feature/rights/rights.proto\x1a actors/feature/staff/staff.proto\x1a\x17actors/pb/options.proto\"\xf6\v\n" +
 	"\x04Case\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12&\n" +
 	"\x04kind\x18\x02 \x01(\x0e2\x12.kith.v1.Case.KindR\x04kind\x12)\n" +
@@ -1643,7 +1700,10 @@ const file_actors_trust_trust_proto_rawDesc = "" +
 	" \x01(\bR\x06severe\x12\x1c\n" +
 	"\tautomated\x18\v \x01(\bR\tautomated\x12\"\n" +
 	"\fconfidential\x18\x1e \x01(\bR\fconfidential\x12\x1c\n" +
-	"\treporters\x18\f \x01(\rR\treporters\x12\x1b\n" +
+	"\treporters\x18\f \x01(\rR\treporters\x121\n" +
+	"\arequest\x18- \x01(\v2\x17.kith.v1.PrivacyRequestR\arequest\x12)\n" +
+	"\x06copies\x18. \x03(\v2\x11.kith.v1.DataCopyR\x06copies\x12!\n" +
+	"\fcopies_until\x18/ \x01(\x03R\vcopiesUntil\x12\x1b\n" +
 	"\topened_at\x18\r \x01(\x03R\bopenedAt\x12\x15\n" +
 	"\x06due_at\x18\x0e \x01(\x03R\x05dueAt\x12\x1a\n" +
 	"\bextended\x18\x0f \x01(\bR\bextended\x126\n" +
@@ -1780,10 +1840,16 @@ const file_actors_trust_trust_proto_rawDesc = "" +
 	"\n" +
 	"unverified\x18\x04 \x01(\bR\n" +
 	"unverified\x12\x1c\n" +
-	"\tforwarded\x18( \x01(\bR\tforwarded\"\xdb\x04\n" +
+	"\tforwarded\x18( \x01(\bR\tforwarded\"\xfc\x05\n" +
 	"\fCaseDecision\x127\n" +
 	"\aoutcome\x18\x01 \x01(\x0e2\x1d.kith.v1.CaseDecision.OutcomeR\aoutcome\x12\x1c\n" +
-	"\tstatement\x18\x02 \x01(\tR\tstatement\x12\x1d\n" +
+	"\tstatement\x18\x02 \x01(\tR\tstatement\x12:\n" +
+	"\n" +
+	"correction\x18- \x01(\v2\x1a.kith.v1.ProfileCorrectionR\n" +
+	"correction\x12(\n" +
+	"\x05scope\x18. \x01(\v2\x12.kith.v1.HoldScopeR\x05scope\x12\x14\n" +
+	"\x05renew\x18/ \x01(\bR\x05renew\x12#\n" +
+	"\rkeep_deadline\x180 \x01(\bR\fkeepDeadline\x12\x1d\n" +
 	"\n" +
 	"birth_date\x18A \x01(\tR\tbirthDate\x12 \n" +
 	"\flost_user_id\x18B \x01(\tR\n" +
@@ -1914,7 +1980,11 @@ var file_actors_trust_trust_proto_goTypes = []any{
 	(*CaseQueued)(nil),           // 16: kith.v1.CaseQueued
 	(*CaseDeadlineAlert)(nil),    // 17: kith.v1.CaseDeadlineAlert
 	(StaffMember_Role)(0),        // 18: kith.v1.StaffMember.Role
-	(*Content)(nil),              // 19: kith.v1.Content
+	(*PrivacyRequest)(nil),       // 19: kith.v1.PrivacyRequest
+	(*DataCopy)(nil),             // 20: kith.v1.DataCopy
+	(*Content)(nil),              // 21: kith.v1.Content
+	(*ProfileCorrection)(nil),    // 22: kith.v1.ProfileCorrection
+	(*HoldScope)(nil),            // 23: kith.v1.HoldScope
 }
 var file_actors_trust_trust_proto_depIdxs = []int32{
 	0,  // 0: kith.v1.Case.kind:type_name -> kith.v1.Case.Kind
@@ -1922,33 +1992,37 @@ var file_actors_trust_trust_proto_depIdxs = []int32{
 	2,  // 2: kith.v1.Case.reason:type_name -> kith.v1.Case.Reason
 	10, // 3: kith.v1.Case.subject:type_name -> kith.v1.CaseSubject
 	18, // 4: kith.v1.Case.queue:type_name -> kith.v1.StaffMember.Role
-	8,  // 5: kith.v1.Case.alert:type_name -> kith.v1.CaseDeadlineAlert.Level
-	14, // 6: kith.v1.Case.proposal:type_name -> kith.v1.CaseDecision
-	7,  // 7: kith.v1.Case.outcome:type_name -> kith.v1.CaseDecision.Outcome
-	3,  // 8: kith.v1.CaseSubject.type:type_name -> kith.v1.CaseSubject.Type
-	4,  // 9: kith.v1.Sanction.kind:type_name -> kith.v1.Sanction.Kind
-	5,  // 10: kith.v1.Sanction.state:type_name -> kith.v1.Sanction.State
-	2,  // 11: kith.v1.Sanction.rule:type_name -> kith.v1.Case.Reason
-	3,  // 12: kith.v1.Sanction.subject:type_name -> kith.v1.CaseSubject.Type
-	1,  // 13: kith.v1.Sanction.appeal_state:type_name -> kith.v1.Case.State
-	6,  // 14: kith.v1.CaseEntry.type:type_name -> kith.v1.CaseEntry.Type
-	2,  // 15: kith.v1.CaseEntry.reason:type_name -> kith.v1.Case.Reason
-	11, // 16: kith.v1.CaseEntry.sanction:type_name -> kith.v1.Sanction
-	13, // 17: kith.v1.CaseEntry.evidence:type_name -> kith.v1.Evidence
-	14, // 18: kith.v1.CaseEntry.decision:type_name -> kith.v1.CaseDecision
-	19, // 19: kith.v1.Evidence.content:type_name -> kith.v1.Content
-	7,  // 20: kith.v1.CaseDecision.outcome:type_name -> kith.v1.CaseDecision.Outcome
-	4,  // 21: kith.v1.CaseDecision.sanction:type_name -> kith.v1.Sanction.Kind
-	2,  // 22: kith.v1.CaseDecision.rule:type_name -> kith.v1.Case.Reason
-	0,  // 23: kith.v1.CaseQueued.kind:type_name -> kith.v1.Case.Kind
-	18, // 24: kith.v1.CaseQueued.queue:type_name -> kith.v1.StaffMember.Role
-	18, // 25: kith.v1.CaseDeadlineAlert.queue:type_name -> kith.v1.StaffMember.Role
-	8,  // 26: kith.v1.CaseDeadlineAlert.level:type_name -> kith.v1.CaseDeadlineAlert.Level
-	27, // [27:27] is the sub-list for method output_type
-	27, // [27:27] is the sub-list for method input_type
-	27, // [27:27] is the sub-list for extension type_name
-	27, // [27:27] is the sub-list for extension extendee
-	0,  // [0:27] is the sub-list for field type_name
+	19, // 5: kith.v1.Case.request:type_name -> kith.v1.PrivacyRequest
+	20, // 6: kith.v1.Case.copies:type_name -> kith.v1.DataCopy
+	8,  // 7: kith.v1.Case.alert:type_name -> kith.v1.CaseDeadlineAlert.Level
+	14, // 8: kith.v1.Case.proposal:type_name -> kith.v1.CaseDecision
+	7,  // 9: kith.v1.Case.outcome:type_name -> kith.v1.CaseDecision.Outcome
+	3,  // 10: kith.v1.CaseSubject.type:type_name -> kith.v1.CaseSubject.Type
+	4,  // 11: kith.v1.Sanction.kind:type_name -> kith.v1.Sanction.Kind
+	5,  // 12: kith.v1.Sanction.state:type_name -> kith.v1.Sanction.State
+	2,  // 13: kith.v1.Sanction.rule:type_name -> kith.v1.Case.Reason
+	3,  // 14: kith.v1.Sanction.subject:type_name -> kith.v1.CaseSubject.Type
+	1,  // 15: kith.v1.Sanction.appeal_state:type_name -> kith.v1.Case.State
+	6,  // 16: kith.v1.CaseEntry.type:type_name -> kith.v1.CaseEntry.Type
+	2,  // 17: kith.v1.CaseEntry.reason:type_name -> kith.v1.Case.Reason
+	11, // 18: kith.v1.CaseEntry.sanction:type_name -> kith.v1.Sanction
+	13, // 19: kith.v1.CaseEntry.evidence:type_name -> kith.v1.Evidence
+	14, // 20: kith.v1.CaseEntry.decision:type_name -> kith.v1.CaseDecision
+	21, // 21: kith.v1.Evidence.content:type_name -> kith.v1.Content
+	7,  // 22: kith.v1.CaseDecision.outcome:type_name -> kith.v1.CaseDecision.Outcome
+	22, // 23: kith.v1.CaseDecision.correction:type_name -> kith.v1.ProfileCorrection
+	23, // 24: kith.v1.CaseDecision.scope:type_name -> kith.v1.HoldScope
+	4,  // 25: kith.v1.CaseDecision.sanction:type_name -> kith.v1.Sanction.Kind
+	2,  // 26: kith.v1.CaseDecision.rule:type_name -> kith.v1.Case.Reason
+	0,  // 27: kith.v1.CaseQueued.kind:type_name -> kith.v1.Case.Kind
+	18, // 28: kith.v1.CaseQueued.queue:type_name -> kith.v1.StaffMember.Role
+	18, // 29: kith.v1.CaseDeadlineAlert.queue:type_name -> kith.v1.StaffMember.Role
+	8,  // 30: kith.v1.CaseDeadlineAlert.level:type_name -> kith.v1.CaseDeadlineAlert.Level
+	31, // [31:31] is the sub-list for method output_type
+	31, // [31:31] is the sub-list for method input_type
+	31, // [31:31] is the sub-list for extension type_name
+	31, // [31:31] is the sub-list for extension extendee
+	0,  // [0:31] is the sub-list for field type_name
 }
 
 func init() { file_actors_trust_trust_proto_init() }
@@ -1957,6 +2031,8 @@ func file_actors_trust_trust_proto_init() {
 		return
 	}
 	file_actors_feature_messages_messages_proto_init()
+	file_actors_feature_rights_holds_proto_init()
+	file_actors_feature_rights_rights_proto_init()
 	file_actors_feature_staff_staff_proto_init()
 	file_actors_pb_options_proto_init()
 	type x struct{}

@@ -68,7 +68,7 @@ browserTest('cases: a moderator clears the queue by keyboard, and the reporter l
   await eve.call('Messages.Send', { conversation_id, content: { image } });
   await button(ann.chats, /Requests/).click();
   await ann.opens('Eve');
-  await ann.sees(image.caption);
+  await ann.log.getByText(image.caption).waitFor();
   await button(ann.page, 'Report').click();
   await button(sheet(ann), 'Spam').waitFor();
   await inspect(fixture, ann, 'reasons');
@@ -135,7 +135,7 @@ browserTest('cases: a user chats with support, and two reviewers take turns', as
   await until(true, maxClaims);
   await openCase(mia.page, 'Support');
   await view.getByText('Max is working on this case').waitFor();
-  assert.equal(await button(view, 'Answer').count(), 0);
+  assert.equal(await button(view, /Answer/).count(), 0);
   await button(view, 'Add note').click();
   await view.getByRole('textbox').fill('Too late');
   const decided = view.getByText('Max has already decided this case');

@@ -106,7 +106,8 @@ export interface Methods {
   'Accounts.Delete': [DeleteAccountRequest, DeleteAccountResponse];
   /**
    * DeletionPolicy returns whether Delete also deletes the caller's messages, and how long the deletion
-   * can be canceled.
+   * can be canceled. Evidence in open staff cases and copies under a legal hold outlive the account. The
+   * response does not reveal whether any exist, so clients should always mention both exceptions.
    */
   'Accounts.DeletionPolicy': [DeletionPolicyRequest, DeletionPolicyResponse];
   /** CancelDelete cancels the scheduled deletion of the caller's account. */
@@ -257,6 +258,10 @@ export interface Methods {
    * `kith audit verify` later. It requires the AUDITOR role or a server key.
    */
   'Audit.Checkpoint': [AuditCheckpointRequest, AuditCheckpointResponse];
+  /** GetRestriction returns whether the processing of the caller's data is restricted at their request. */
+  'DataRights.GetRestriction': [GetProcessingRestrictionRequest, GetProcessingRestrictionResponse];
+  /** EndRestriction ends the restriction, if there is one. It does not restore the withdrawn consents. */
+  'DataRights.EndRestriction': [EndProcessingRestrictionRequest, EndProcessingRestrictionResponse];
   /**
    * Create creates a user, even if sign-up is closed. If the user already exists, it changes nothing and
    * returns `created` as false.
@@ -301,7 +306,8 @@ export interface Methods {
   'Browsing.Delete': [DeleteBrowsedRequest, DeleteBrowsedResponse];
   /**
    * Open opens a support or rights request for the caller. Privacy staff can also open a rights request for
-   * another user, a legal case or an incident. To report abuse, use Reports.Send.
+   * another user, a legal case or an incident. To report abuse, use Reports.Send. A user's rights request fails
+   * with `identity_confirmation_required` unless they have recently confirmed a credential.
    */
   'Cases.Open': [OpenCaseRequest, OpenCaseResponse];
   /** Reply adds a message from the requester, a reviewer's reply to the requester, or a note for reviewers. */
@@ -442,6 +448,11 @@ export interface Methods {
    * requirement to the user, call the corresponding method over HTTP, and reconnect.
    */
   'Devices.Requirements': [RequirementsRequest, RequirementsResponse];
+  /**
+   * Report adds counts to today's totals. Reports are best effort, so do not retry them. It fails with
+   * `diagnostics_consent_required` without the "diagnostics" consent.
+   */
+  'Diagnostics.Report': [ReportDiagnosticsRequest, ReportDiagnosticsResponse];
   /**
    * Set assigns or removes a user's mark. Only the operator can call it, with `kith mark` or a server key
    * that may moderate.
@@ -1941,6 +1952,7 @@ export type Query =
   | 'Audit.List'
   | 'Audit.Mine'
   | 'Audit.Checkpoint'
+  | 'DataRights.GetRestriction'
   | 'Users.Get'
   | 'Favourites.List'
   | 'Browsing.List'
@@ -2089,6 +2101,8 @@ export interface Events {
   StaffRolesChanged: StaffRolesChanged;
   StaffAlerted: StaffAlerted;
   AuditCheckpointSigned: AuditCheckpointSigned;
+  DataCopyRequested: DataCopyRequested;
+  ProcessingRestrictionChanged: ProcessingRestrictionChanged;
   CaseQueued: CaseQueued;
   CaseDeadlineAlert: CaseDeadlineAlert;
   FavouritesChanged: FavouritesChanged;
@@ -3248,7 +3262,7 @@ export interface GetExportResponse {
 export interface ExportTimes {
   from?: number;
   until?: number;
-  /** The device that requested the export. */
+  /** The device that requested the export. Empty if staff granted it in a rights request. */
   device_id?: string;
 }
 
@@ -4052,6 +4066,93 @@ export interface AuditEntry {
   salt?: string;
 }
 
+/** A HoldScope selects the messages and attachments of a copy. Account data is always included. */
+export interface HoldScope {
+  /** Up to 100. Empty means all of the user's conversations. */
+  conversation_ids?: number[];
+  /** Unix milliseconds, inclusive. Zero means no limit. */
+  from?: number;
+  /** Unix milliseconds, exclusive. Zero means no limit. */
+  until?: number;
+}
+
+export type DataCopyState =
+  | 'STATE_UNSPECIFIED'
+  | 'PENDING'
+  | 'READY'
+  /** The account's erasure began before the copy could be written. */
+  | 'FAILED';
+
+/** A DataCopy is a user's data export, stored in a case. Download it from GET /v1/cases/<case_id>/copies/<id>. */
+export interface DataCopy {
+  /** The seq of the decision that created it. */
+  id?: number;
+  state?: DataCopyState;
+  scope?: HoldScope;
+  /** Unix milliseconds. */
+  approved_at?: number;
+  /** The number of attempts to write it. */
+  attempt?: number;
+  /** The size of the ZIP file. */
+  bytes?: number;
+  /** The hash of the ZIP file, in hex. */
+  sha256?: string;
+  /** When its disclosure ends, in Unix milliseconds. Zero if it was never disclosed. */
+  download_until?: number;
+  /** The number of downloads that were started. */
+  downloads?: number;
+}
+
+/** DataCopyRequested makes the server write a case's pending copies. It is never sent to clients. */
+export type DataCopyRequested = Record<string, never>;
+
+export type PrivacyRequestRight =
+  | 'RIGHT_UNSPECIFIED'
+  | 'ACCESS'
+  | 'CORRECTION'
+  | 'ERASURE'
+  | 'RESTRICTION'
+  | 'OBJECTION'
+  | 'OTHER';
+
+/** A PrivacyRequest describes a case of the kind RIGHTS. */
+export interface PrivacyRequest {
+  right?: PrivacyRequestRight;
+  /**
+   * Whether the user made the request on their own device, and passed the same identity check as for deleting
+   * the account.
+   */
+  confirmed?: boolean;
+  /** Whether staff entered the request. The case's second entry records the identity check. */
+  letter?: boolean;
+}
+
+/** A ProfileCorrection replaces the profile fields that are present. Their limits are those of Profiles.Change. */
+export interface ProfileCorrection {
+  first_name?: string;
+  last_name?: string;
+  bio?: string;
+  gender?: string;
+}
+
+export type GetProcessingRestrictionRequest = Record<string, never>;
+
+export interface GetProcessingRestrictionResponse {
+  /** Unix milliseconds. Zero if processing is not restricted. */
+  since?: number;
+}
+
+export interface EndProcessingRestrictionRequest {
+  request_id?: string;
+}
+
+export type EndProcessingRestrictionResponse = Record<string, never>;
+
+/** ProcessingRestrictionChanged is sent when a restriction on processing a user's data begins or ends. */
+export interface ProcessingRestrictionChanged {
+  restricted?: boolean;
+}
+
 export type CaseKind =
   | 'KIND_UNSPECIFIED'
   | 'REPORT'
@@ -4114,6 +4215,12 @@ export interface Case {
   /** Whether a legal order forbids telling the user about the case. */
   confidential?: boolean;
   reporters?: number;
+  /** For RIGHTS, unless the case began as a support request. */
+  request?: PrivacyRequest;
+  /** The copies of a legal hold, or the export for a letter. */
+  copies?: DataCopy[];
+  /** When the copies are deleted, unless the case is closed first. */
+  copies_until?: number;
   opened_at?: number;
   due_at?: number;
   /** Whether the deadline has been extended. */
@@ -4313,6 +4420,17 @@ export interface CaseDecision {
    * receive it. Required except with DISMISS.
    */
   statement?: string;
+  /** With CORRECT. */
+  correction?: ProfileCorrection;
+  /** With HOLD. Omit it to copy all of the user's data. */
+  scope?: HoldScope;
+  /** With HOLD: keeps the existing copies for 90 days from now, and makes no new one. */
+  renew?: boolean;
+  /**
+   * With HOLD: keeps the case's deadline, because the order also requires a disclosure. Otherwise, the case is
+   * next due when the hold ends.
+   */
+  keep_deadline?: boolean;
   /** With CORRECT_AGE, in the form YYYY-MM-DD. It is not stored. */
   birth_date?: string;
   /** With RESTORE_ACCESS. Only the pending proposal stores it. */
@@ -4483,6 +4601,10 @@ export interface OpenCaseRequest {
   kind?: CaseKind;
   /** Up to 4,096 characters. */
   text?: string;
+  /** For RIGHTS. The default is OTHER. */
+  right?: PrivacyRequestRight;
+  /** Required for RIGHTS with `user_id`: how staff verified that the letter came from that user. */
+  identity_check?: string;
   /** For privacy staff: the user that a letter or an order concerns. */
   user_id?: string;
   /** For LEGAL: the order's deadline, in Unix milliseconds. */
@@ -4999,6 +5121,11 @@ export interface ConsentItem {
   given?: boolean;
   /** When consent was last given or withdrawn, in Unix milliseconds. Zero means never. */
   at?: number;
+  /**
+   * The purpose uses a service outside the server's region, so Give fails until the user has consented to
+   * "cross_border". Show the recipients from Processors.List when you ask for that.
+   */
+  needs_cross_border?: boolean;
 }
 
 export interface ConsentHistoryRequest {
@@ -5024,7 +5151,7 @@ export interface ConsentEntry {
   at?: number;
   /** Empty if a guardian withdrew the consent. */
   device_id?: string;
-  /** Who received the data at the time. Set for assistants, translation and transcription. */
+  /** Who received the data at the time. Set for assistants, translation, transcription and cross_border. */
   recipients?: string[];
 }
 
@@ -5357,6 +5484,58 @@ export interface DeviceSignedOut {
  * then closes all their connections. See Devices.Requirements.
  */
 export type UserRestricted = Record<string, never>;
+
+export type DiagnosticCountPlatform =
+  | 'PLATFORM_UNSPECIFIED'
+  | 'WEB'
+  | 'ANDROID'
+  | 'IOS'
+  | 'DESKTOP';
+
+export type DiagnosticCountMetric =
+  | 'METRIC_UNSPECIFIED'
+  | 'APP_START'
+  /** The first screen took more than 3 seconds to appear. Also count APP_START. */
+  | 'SLOW_START'
+  | 'SCREEN_VIEW'
+  /** An uncaught type error or null reference. */
+  | 'CRASH_TYPE'
+  /** An uncaught range error or stack overflow. */
+  | 'CRASH_RANGE'
+  /** The app ran out of memory or storage. */
+  | 'CRASH_STORAGE'
+  | 'CRASH_OTHER';
+
+export type DiagnosticCountScreen =
+  /** Any other screen. */
+  | 'SCREEN_UNSPECIFIED'
+  | 'CHAT_LIST'
+  | 'CHAT'
+  | 'TRIBES'
+  | 'PEOPLE'
+  | 'ASSISTANT'
+  | 'NEARBY'
+  | 'SETTINGS';
+
+/** A DiagnosticCount is the number of times that something happened on one screen of one app version. */
+export interface DiagnosticCount {
+  /** Required. */
+  platform?: DiagnosticCountPlatform;
+  /** Up to three numbers, such as "2.14.0". Optional. */
+  app_version?: string;
+  /** Required. */
+  metric?: DiagnosticCountMetric;
+  screen?: DiagnosticCountScreen;
+  /** In a report, from 1 to 100. */
+  count?: number;
+}
+
+export interface ReportDiagnosticsRequest {
+  /** At most 64. */
+  counts?: DiagnosticCount[];
+}
+
+export type ReportDiagnosticsResponse = Record<string, never>;
 
 export type Mark =
   /** No mark. */
@@ -10875,6 +11054,8 @@ export interface ListProcessorsResponse {
   processors?: Processor[];
   /** The URL path of a public page with the same list. */
   path?: string;
+  /** Where the server stores data, if the operator has declared it. */
+  region?: string;
 }
 
 export interface ProcessorField {
@@ -10900,6 +11081,10 @@ export interface Processor {
   privacy?: string;
   /** Whether it runs on the same machine as this server. */
   local?: boolean;
+  /** Where it processes data, if the operator has declared it. */
+  region?: string;
+  /** The legal basis for the transfer. Set only if it is outside the server's region. */
+  transfer_basis?: string;
 }
 
 /** CreateTribeRequest requires a `request_id`, from which the tribe's ID is derived. */
