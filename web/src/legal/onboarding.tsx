@@ -115,6 +115,7 @@ export function RequiredSteps() {
         <>
           <h1>{strings.tooYoung}</h1>
           <p class="soft">{step.until > 0 && strings.askAgain(formatDateTime(step.until))}</p>
+          <Lazy load={() => import('../cases/help.tsx')} what="Help" props={{}} />
           {runBy}
         </>
       )}
