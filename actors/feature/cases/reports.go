@@ -2,6 +2,7 @@ package cases
 
 import (
 	"fmt"
+	"slices"
 
 	"google.golang.org/protobuf/proto"
 
@@ -21,9 +22,7 @@ func fileReport(tx *entity.Tx, req *pb.FileReportRequest) (*pb.FileReportRespons
 	case c.Id == 0:
 		c = &pb.Case{Kind: pb.Case_REPORT, Reason: req.Report.Reason, Subject: req.Subject, About: req.About, TribeId: req.TribeId}
 		trust.Open(tx, c)
-	case c.AboutErased && req.Subject.Seq == 0, c.State == pb.Case_CLOSED && (escalates || req.Subject.Seq == 0):
-		// Unlike a message, a user or a group can have changed. A case is never reopened, so that it has one
-		// decision and one retention period.
+	case needsNewCase(tx, c, req):
 		tx.Tell(trust.DeriveCase(tx, fmt.Sprint("after ", c.Id)), req)
 		return &pb.FileReportResponse{}, nil
 	}
@@ -52,6 +51,21 @@ func fileReport(tx *entity.Tx, req *pb.FileReportRequest) (*pb.FileReportRespons
 	c.Automated = c.Automated || reporter == ""
 	trust.Save(tx, c)
 	return &pb.FileReportResponse{}, nil
+}
+
+// needsNewCase reports whether a report goes to the case's successor. A case is never reopened, so that it has
+// one decision and one retention period.
+func needsNewCase(v entity.Viewer, c *pb.Case, req *pb.FileReportRequest) bool {
+	mayHaveChanged := req.Subject.Seq == 0 // Unlike a message, a user or a group has no versions.
+	switch {
+	case c.State == pb.Case_CLOSED:
+		return mayHaveChanged || req.Report.Reason != c.Reason
+	case c.AboutErased: // A new account may have the same ID.
+		return mayHaveChanged
+	default: // A full case must not discard a user's evidence.
+		return c.LastSeq >= maxReportEntries && req.Report.Author != "" &&
+			slices.ContainsFunc(req.Evidence, func(e *pb.CaseEntry) bool { return !e.Evidence.GetContext() && !hasEvidence(v, e) })
+	}
 }
 
 // addEvidence adds the evidence that the case does not have yet, and reports whether there was any.
