@@ -18,6 +18,7 @@ import (
 	"kith/actors/feature/consents"
 	"kith/actors/feature/contacts"
 	"kith/actors/feature/devices"
+	"kith/actors/feature/diagnostics"
 	"kith/actors/feature/dialogs"
 	"kith/actors/feature/directs"
 	"kith/actors/feature/discovery"
@@ -52,6 +53,7 @@ import (
 	"kith/actors/feature/receipts"
 	"kith/actors/feature/reminders"
 	"kith/actors/feature/reports"
+	"kith/actors/feature/rights"
 	"kith/actors/feature/rooms"
 	"kith/actors/feature/sanctions"
 	"kith/actors/feature/saved"
@@ -122,6 +124,7 @@ var All = []entity.Feature{
 	typing.Feature,
 	rooms.Feature,
 	translations.Feature,
+	diagnostics.Feature,
 	timers.Feature,
 	modes.Feature,
 	live.Feature,
@@ -130,6 +133,7 @@ var All = []entity.Feature{
 	cases.Feature,
 	sanctions.Feature,
 	accounts.Feature,
+	rights.Feature,
 	accessories.Feature,
 	encounters.Feature,
 	places.Feature,

@@ -4,14 +4,16 @@ import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import type { GetExportResponse, ExportTimes } from '../api/types.gen.ts';
 import { httpCall } from '../api/http.ts';
-import { connected, toApiError } from '../api/socket.ts';
-import { randomId, session } from '../api/session.ts';
+import { connected } from '../api/socket.ts';
+import { randomId } from '../api/session.ts';
+import { openFilePicker } from '../files/picker.ts';
 import { Icon } from '../ui/icons.tsx';
 import { closeSheet, confirm, openSheet, Sheet } from '../ui/sheet.tsx';
 import { dismissExportWarning, exportState } from '../profiles/export-state.ts';
 import { enqueue, lastError } from '../store/outbox.ts';
-import { formatBytes, language, formatDateTime, t } from '../i18n/all.ts';
+import { formatBytes, formatDateTime, t } from '../i18n/all.ts';
 import { DeleteAccount } from './delete-account.tsx';
+import { downloadOwnExport } from './download.ts';
 import { strings } from './strings.ts';
 
 const stop = () => exportState.does('Accounts.StopExport', {});
@@ -57,29 +59,6 @@ export const warnOfOperatorExport = (at: number) =>
     </Sheet>
   ));
 
-/** download saves the export as a ZIP file, and calls `arrived` with the number of bytes received so far. */
-async function download(arrived: (size: number) => void) {
-  const answer = await fetch('/v1/export', {
-    headers: { Authorization: `Bearer ${session()?.token}`, 'Accept-Language': language.value },
-  });
-  if (!answer.ok) throw await toApiError(await answer.json());
-  let size = 0;
-  const counted = answer.body!.pipeThrough(
-    new TransformStream<Uint8Array, Uint8Array>({
-      transform(part, to) {
-        arrived((size += part.length));
-        to.enqueue(part);
-      },
-    }),
-  );
-  const url = URL.createObjectURL(await new Response(counted).blob());
-  Object.assign(document.createElement('a'), {
-    href: url,
-    download: `kith-${new Date().toISOString().slice(0, 10)}.zip`,
-  }).click();
-  setTimeout(() => URL.revokeObjectURL(url), 60_000); // Give the browser time to save the file.
-}
-
 /** The maximum delay that setTimeout supports, in milliseconds. */
 const longest = 2 ** 31 - 1;
 
@@ -88,6 +67,7 @@ export const DataExport = () => (
   <Card
     now={exportState.value}
     online={connected.value}
+    canImport
     refresh={exportState.refresh}
     does={(method) => void exportState.does(method, {}).then(exportState.refresh, () => {})}
     fails={(why) => {
@@ -118,15 +98,19 @@ export function DataExportOverHttp({ fails }: Pick<Props, 'fails'>) {
   );
 }
 
+const pickExport = () =>
+  openFilePicker('.zip', false, async ([file]) => (await import('../import/sheet.tsx')).openImport(file!));
+
 interface Props {
   now: GetExportResponse;
   online: boolean;
+  canImport?: boolean;
   refresh(): void;
   does(method: 'Accounts.Export' | 'Accounts.StopExport'): void;
   fails(why: string): void;
 }
 
-function Card({ now: { times, next_allowed_at: again }, online, refresh, does, fails }: Props) {
+function Card({ now: { times, next_allowed_at: again }, online, canImport, refresh, does, fails }: Props) {
   const arrived = useSignal(-1);
   const ready = times && times.from! <= Date.now();
   const wait = times && !ready ? times.from! - Date.now() : 0;
@@ -137,7 +121,7 @@ function Card({ now: { times, next_allowed_at: again }, online, refresh, does, f
   }, [times?.from, ready]);
   const save = () => {
     arrived.value = 0;
-    download((size) => {
+    downloadOwnExport((size) => {
       arrived.value = size;
     })
       .catch((e: Error) => fails(e.message || strings.copyBroken))
@@ -176,6 +160,11 @@ function Card({ now: { times, next_allowed_at: again }, online, refresh, does, f
         {times && arrived.value < 0 && (
           <button class="button little" onClick={() => does('Accounts.StopExport')}>
             {strings.stopCopy}
+          </button>
+        )}
+        {canImport && (
+          <button class="button little" disabled={!online} onClick={pickExport}>
+            {strings.importData}
           </button>
         )}
         <button
