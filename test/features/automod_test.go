@@ -31,7 +31,7 @@ func TestAutomod_IRCLogs(t *testing.T) {
 	lines, bots := 0, 0
 	for _, file := range files {
 		s := newServer(t).Server
-		s.SetLimits(map[string]any{"message_requests": false})
+		s.SetLimits(map[string]any{"max_requests_per_day": 1000})
 		confirmSpam(t, s)
 		lines += replayIRC(t, s, file)
 		for _, c := range moderatorCases(s) {
@@ -54,7 +54,7 @@ func confirmSpam(t *testing.T, s *featuretest.Server) {
 		"Does anyone know how to make money from home? I can help you, write to me",
 	} {
 		for n := range 5 {
-			s.Send(spammer, s.OpenDirect(spammer, s.SignUp(fmt.Sprint("victim-", i, "-", n))), text)
+			s.Send(spammer, approach(s, spammer, fmt.Sprint("victim-", i, "-", n)), text)
 		}
 	}
 	featuretest.Do[*pb.DecideCaseResponse](s, entity.KeyCaller(1, "app", ""), "Cases.Decide", &pb.DecideCaseRequest{
@@ -85,13 +85,18 @@ func replayIRC(t *testing.T, s *featuretest.Server, file string) int {
 	for _, line := range lines {
 		from, to, text := users[line[1]], tribe, line[2]
 		if addressee, ok := users[line[3]]; ok && line[4] != "" { // A separate account, which never replies.
-			to, text = s.OpenDirect(from, entity.UserCaller(1, "to-"+addressee.User, "phone")), line[4]
+			to, text = approach(s, from, "to-"+addressee.User), line[4]
 		}
 		if _, refused := s.Try(from, "Messages.Send", &pb.SendRequest{ConversationId: to, Content: pb.TextContent(text)}); refused == nil {
 			sent++
 		}
 	}
 	return sent
+}
+
+// approach opens a direct conversation from one side only.
+func approach(s *featuretest.Server, from entity.Caller, to string) uint64 {
+	return featuretest.Do[*pb.OpenDirectResponse](s, from, "Directs.Open", &pb.OpenDirectRequest{UserId: to}).ConversationId
 }
 
 // moderatorCases claims and returns the cases in the moderators' queue.

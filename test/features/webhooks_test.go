@@ -31,7 +31,7 @@ func TestWebhooks_GuideListsAllEvents(t *testing.T) {
 	}
 	var listed []string
 	for _, row := range regexp.MustCompile(`(?m)^\|[^|]*`).FindAllString(string(guide), -1) {
-		listed = append(listed, regexp.MustCompile(`[a-z]+\.[a-z]+`).FindAllString(row, -1)...)
+		listed = append(listed, regexp.MustCompile(`[a-z]+(\.[a-z]+)+`).FindAllString(row, -1)...)
 	}
 	slices.Sort(sent)
 	slices.Sort(listed)

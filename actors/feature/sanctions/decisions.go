@@ -104,10 +104,10 @@ func requireModerationCase(v entity.Viewer) (*pb.Case, error) {
 	return c, err
 }
 
-// beforeFinishCase lifts the automated sanctions of a report that a person has dismissed.
+// beforeFinishCase lifts the automated sanctions of a report, because the decision of a person replaces them.
 func beforeFinishCase(tx *entity.Tx, req *pb.FinishCaseRequest) error {
-	if c, _ := trust.Cases.Get(tx); req.After == 0 && c.GetAutomated() && c.Outcome == pb.CaseDecision_DISMISS && hasAccount(c) {
-		tx.Tell(entity.User(tx.Self().Tenant, c.About), &pb.MarkSanctionLiftedRequest{DismissedCaseId: c.Id})
+	if c, _ := trust.Cases.Get(tx); req.After == 0 && c.GetAutomated() && hasAccount(c) {
+		tx.Tell(entity.User(tx.Self().Tenant, c.About), &pb.MarkSanctionLiftedRequest{ClosedCaseId: c.Id})
 	}
 	return nil
 }

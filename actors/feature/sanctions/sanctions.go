@@ -110,8 +110,8 @@ func acceptsStatement(status *pb.PersonStatusResponse) bool {
 
 func markLifted(tx *entity.Tx, req *pb.MarkSanctionLiftedRequest) (*pb.LiftSanctionResponse, error) {
 	trust.LiftSanctions(tx, func(s *pb.Sanction) bool {
-		if req.DismissedCaseId != 0 {
-			return s.Automated && s.CaseId == req.DismissedCaseId
+		if req.ClosedCaseId != 0 {
+			return s.Automated && s.CaseId == req.ClosedCaseId
 		}
 		return s.Id == req.SanctionId
 	})
