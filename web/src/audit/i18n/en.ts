@@ -54,6 +54,7 @@ export const en = {
     'case.download': 'Downloaded a copy of data',
     'account.restore': 'Restored account access',
     'sanction.lift': 'Lifted a sanction',
+    'service_message.count': 'Counted the recipients of a service message',
     'service_message.send': 'Sent a service message',
     'service_message.cancel': 'Canceled a service message',
     'staff.set': 'Changed staff roles',

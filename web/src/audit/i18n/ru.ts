@@ -55,6 +55,7 @@ export const ru: Strings = {
     'case.download': 'Скачана копия данных',
     'account.restore': 'Доступ к аккаунту восстановлен',
     'sanction.lift': 'Санкция снята',
+    'service_message.count': 'Подсчитаны получатели служебного сообщения',
     'service_message.send': 'Отправлено служебное сообщение',
     'service_message.cancel': 'Служебное сообщение отменено',
     'staff.set': 'Служебные роли изменены',

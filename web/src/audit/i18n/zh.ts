@@ -54,6 +54,7 @@ export const zh: Strings = {
     'case.download': '下载了数据副本',
     'account.restore': '恢复了账号访问',
     'sanction.lift': '解除了处罚',
+    'service_message.count': '统计了服务消息的接收人数',
     'service_message.send': '发送了服务消息',
     'service_message.cancel': '取消了服务消息',
     'staff.set': '更改了工作人员角色',
