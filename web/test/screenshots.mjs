@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { latLngToCell } from 'h3-js';
 import { Cluster } from './cluster.mjs';
 import { sampleVideo, sampleImage, sampleAudio, upload } from './samples.mjs';
+import { showAccountCases } from './screenshots-account-cases.mjs';
 import { showAudit } from './screenshots-audit.mjs';
 import { showEncryption } from './screenshots-encryption.mjs';
 import { Server } from './server.mjs';
@@ -240,7 +241,7 @@ async function withAlbums(ann, [priya, tomas, , , max], conversation_id) {
   await album('Ideas for the new boathouse', 'MEMBERS', []);
   await album('Night paddle', 'MEMBERS', ['night']);
   const seq = await album('Round Sharp Island', 'PUBLIC', ['dawn', 'ridge', 'night', 'bay', 'cove', 'dusk', 'bay']);
-  await max.call('Albums.RequestRemoval', { conversation_id, seq, item_id: 7 });
+  await max.call('Reports.Send', { conversation_id, seq, item_id: 7, reason: 'PRIVACY' });
   await ann.call('Messages.Send', {
     conversation_id,
     content: { text: { text: 'Beginners are welcome on Sundays: https://paddlers.example/start' } },
@@ -915,6 +916,7 @@ const screens = ({
     ),
     ...Object.fromEntries(['activity', 'favourites', 'seen'].map((list) => [`tribes-${list}`, [`#/t/${list}`]])),
     'tribes-case': [`#/t/${tribe}/reports`, (page) => page.locator('.case-queue a').first().click()],
+    'settings-status': ['#/settings/status'],
     'settings-help': ['#/settings/help'],
     'settings-support': ['#/settings/help', (page) => page.locator('.help-row').first().click()],
     'tribes-events-wall': [`#/t/${events.tribe}`, (page) => page.locator('.posted .ticket').first().waitFor()],
@@ -1148,6 +1150,7 @@ await rm(folder, { recursive: true, force: true });
 await mkdir(folder, { recursive: true });
 await shared.start();
 try {
+  if (only.test('account-cases')) await showAccountCases(folder, views);
   if (only.test('audit')) await showAudit(folder, views);
   if (only.test('console-cluster')) await showCluster();
   if (only.test('encryption')) await showEncryption(folder, views);

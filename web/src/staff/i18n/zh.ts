@@ -80,6 +80,7 @@ export const zh: Strings = {
     DISCLOSE: '披露数据',
     NOTIFY: '通知用户',
     RESTORE_ACCESS: '恢复访问',
+    ERASE_UNDERAGE: '因年龄不足注销',
   },
   statement: '说明',
   optionalNote: '备注（选填）',
