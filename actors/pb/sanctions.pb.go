@@ -466,11 +466,11 @@ func (*ImposeSanctionResponse) Descriptor() ([]byte, []int) {
 }
 
 type MarkSanctionLiftedRequest struct {
-	state           protoimpl.MessageState `protogen:"open.v1"`
-	SanctionId      uint64                 `protobuf:"varint,1,opt,name=sanction_id,json=sanctionId,proto3" json:"sanction_id,omitempty"`
-	DismissedCaseId uint64                 `protobuf:"varint,2,opt,name=dismissed_case_id,json=dismissedCaseId,proto3" json:"dismissed_case_id,omitempty"` // Lifts the automated sanctions of this case instead.
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	SanctionId    uint64                 `protobuf:"varint,1,opt,name=sanction_id,json=sanctionId,proto3" json:"sanction_id,omitempty"`
+	ClosedCaseId  uint64                 `protobuf:"varint,2,opt,name=closed_case_id,json=closedCaseId,proto3" json:"closed_case_id,omitempty"` // Lifts the automated sanctions of this case instead.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *MarkSanctionLiftedRequest) Reset() {
@@ -510,9 +510,9 @@ func (x *MarkSanctionLiftedRequest) GetSanctionId() uint64 {
 	return 0
 }
 
-func (x *MarkSanctionLiftedRequest) GetDismissedCaseId() uint64 {
+func (x *MarkSanctionLiftedRequest) GetClosedCaseId() uint64 {
 	if x != nil {
-		return x.DismissedCaseId
+		return x.ClosedCaseId
 	}
 	return 0
 }
@@ -1369,11 +1369,11 @@ const file_actors_feature_sanctions_sanctions_proto_rawDesc = "" +
 	"\x14LiftSanctionResponse\"F\n" +
 	"\x15ImposeSanctionRequest\x12-\n" +
 	"\bsanction\x18\x01 \x01(\v2\x11.kith.v1.SanctionR\bsanction\"\x18\n" +
-	"\x16ImposeSanctionResponse\"h\n" +
+	"\x16ImposeSanctionResponse\"b\n" +
 	"\x19MarkSanctionLiftedRequest\x12\x1f\n" +
 	"\vsanction_id\x18\x01 \x01(\x04R\n" +
-	"sanctionId\x12*\n" +
-	"\x11dismissed_case_id\x18\x02 \x01(\x04R\x0fdismissedCaseId\"8\n" +
+	"sanctionId\x12$\n" +
+	"\x0eclosed_case_id\x18\x02 \x01(\x04R\fclosedCaseId\"8\n" +
 	"\x15ExpireSanctionRequest\x12\x1f\n" +
 	"\vsanction_id\x18\x01 \x01(\x04R\n" +
 	"sanctionId\"\x18\n" +
