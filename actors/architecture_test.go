@@ -106,7 +106,7 @@ var imports = map[string]string{
 	"internal/service/previews":    "actors/entity actors/pb actors/conversation actors/invoke gateway/httpapi gateway/ratelimit internal/outbound internal/service/files",
 	"internal/service/publicpages": "actors/entity actors/pb actors/conversation geo gateway/httpapi gateway/ratelimit internal/legal internal/legal/processors internal/service/files",
 	"internal/service/push":        "actors/entity actors/tenancy actors/pb actors/policy actors/user actors/invoke storage/keyfile gateway/ratelimit internal/outbound internal/legal/processors internal/legal internal/workgroup",
-	"internal/service/signin":      "actors/entity actors/tenancy actors/pb actors/policy actors/user actors/phonenumber actors/invoke gateway/auth gateway/ratelimit gateway/httpapi internal/outbound internal/legal/processors",
+	"internal/service/signin":      "actors/entity actors/tenancy actors/pb actors/policy actors/user actors/phonenumber actors/invoke gateway/auth gateway/ratelimit gateway/httpapi internal/outbound internal/workgroup internal/legal/processors",
 	"internal/service/translate":   "actors/entity actors/tenancy gateway/auth internal/outbound actors/pb actors/conversation actors/invoke internal/service/files gateway/httpapi internal/media internal/llm internal/legal/processors internal/llm/moderation",
 	"internal/service/webhooks":    "actors/entity actors/tenancy actors/pb gateway/wire actors/invoke internal/outbound internal/legal/processors internal/workgroup",
 	"internal/workgroup":           "",

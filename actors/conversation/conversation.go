@@ -100,7 +100,7 @@ func lookupMember(v entity.Viewer, c entity.Caller) *pb.Member {
 // tenantMember returns a synthetic owner, with no member number or stored row, for a server key that acts
 // as the tenant. Only methods with the as_tenant option have such callers.
 func tenantMember(v entity.Viewer) *pb.Member {
-	if info := Of(v); info == nil || info.DissolvedAt != 0 || info.Type == pb.Conversation_ROOM {
+	if info := Of(v); info == nil || info.DissolvedAt != 0 || info.Type == pb.Conversation_ROOM || info.Type == pb.Conversation_SERVICE {
 		return nil
 	}
 	return &pb.Member{Role: pb.Role_OWNER, Readable: []*pb.Interval{{From: 1}}}

@@ -53,6 +53,7 @@ import (
 	"kith/actors/feature/sanctions"
 	"kith/actors/feature/saved"
 	"kith/actors/feature/search"
+	"kith/actors/feature/servicemessages"
 	"kith/actors/feature/signin"
 	"kith/actors/feature/staff"
 	"kith/actors/feature/stickers"
@@ -81,6 +82,7 @@ var All = []entity.Feature{
 	folders.Feature,
 	directs.Feature,
 	saved.Feature,
+	servicemessages.Feature,
 	groups.Feature,
 	channels.Feature,
 	pages.Feature,

@@ -365,6 +365,7 @@ const (
 	Conversation_THREAD           Conversation_Type = 6 // The comments on a post.
 	Conversation_ROOM             Conversation_Type = 7 // A live chat whose messages are not stored.
 	Conversation_SAVED            Conversation_Type = 8 // A user's saved messages. That user is the only member.
+	Conversation_SERVICE          Conversation_Type = 9 // The operator's messages to one user. It is read-only, and clients must mark it as verified.
 )
 
 // Enum value maps for Conversation_Type.
@@ -379,6 +380,7 @@ var (
 		6: "THREAD",
 		7: "ROOM",
 		8: "SAVED",
+		9: "SERVICE",
 	}
 	Conversation_Type_value = map[string]int32{
 		"TYPE_UNSPECIFIED": 0,
@@ -390,6 +392,7 @@ var (
 		"THREAD":           6,
 		"ROOM":             7,
 		"SAVED":            8,
+		"SERVICE":          9,
 	}
 )
 
@@ -2025,7 +2028,7 @@ const file_actors_conversation_conversation_proto_rawDesc = "" +
 	"\fMemberNumber\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1f\n" +
 	"\vuser_number\x18\x02 \x01(\x04R\n" +
-	"userNumber:]\x9a\xb5\x18Y\b\x11\x1a-to identify the author of a message or action*\x1dconversations/<id>/membership0\x01@\x01J\x01\x02X\x01\"\xa3\r\n" +
+	"userNumber:]\x9a\xb5\x18Y\b\x11\x1a-to identify the author of a message or action*\x1dconversations/<id>/membership0\x01@\x01J\x01\x02X\x01\"\xb1\r\n" +
 	"\fConversation\x12.\n" +
 	"\x04type\x18\x01 \x01(\x0e2\x1a.kith.v1.Conversation.TypeR\x04type\x12\x18\n" +
 	"\amembers\x18\x02 \x01(\rR\amembers\x12\x1f\n" +
@@ -2079,7 +2082,7 @@ const file_actors_conversation_conversation_proto_rawDesc = "" +
 	"\x0ehidden_through\x18$ \x01(\x04R\rhiddenThrough\x12(\n" +
 	"\x10mentioned_all_at\x18% \x01(\x03R\x0ementionedAllAt\x12\x1c\n" +
 	"\tencrypted\x18& \x01(\bR\tencrypted\x12\x1c\n" +
-	"\x06roster\x18' \x01(\rB\x04\xb0\xb5\x18\x01R\x06roster\"v\n" +
+	"\x06roster\x18' \x01(\rB\x04\xb0\xb5\x18\x01R\x06roster\"\x83\x01\n" +
 	"\x04Type\x12\x14\n" +
 	"\x10TYPE_UNSPECIFIED\x10\x00\x12\n" +
 	"\n" +
@@ -2091,7 +2094,8 @@ const file_actors_conversation_conversation_proto_rawDesc = "" +
 	"\n" +
 	"\x06THREAD\x10\x06\x12\b\n" +
 	"\x04ROOM\x10\a\x12\t\n" +
-	"\x05SAVED\x10\b\"L\n" +
+	"\x05SAVED\x10\b\x12\v\n" +
+	"\aSERVICE\x10\t\"L\n" +
 	"\n" +
 	"Visibility\x12\x1a\n" +
 	"\x16VISIBILITY_UNSPECIFIED\x10\x00\x12\n" +

@@ -93,13 +93,14 @@ func (Ticket_Use) EnumDescriptor() ([]byte, []int) {
 
 // VerifiedProof is a proof of a credential that the sign-in service has verified.
 type VerifiedProof struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Credential    *Credential            `protobuf:"bytes,1,opt,name=credential,proto3" json:"credential,omitempty"`
-	Id            uint64                 `protobuf:"fixed64,2,opt,name=id,proto3" json:"id,omitempty"`                                  // The challenge's ID, which can be used only once.
-	WrongTries    uint32                 `protobuf:"varint,3,opt,name=wrong_tries,json=wrongTries,proto3" json:"wrong_tries,omitempty"` // The number of failed attempts before this proof.
-	NewSimCard    bool                   `protobuf:"varint,4,opt,name=new_sim_card,json=newSimCard,proto3" json:"new_sim_card,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Credential     *Credential            `protobuf:"bytes,1,opt,name=credential,proto3" json:"credential,omitempty"`
+	Id             uint64                 `protobuf:"fixed64,2,opt,name=id,proto3" json:"id,omitempty"`                                  // The challenge's ID, which can be used only once.
+	WrongTries     uint32                 `protobuf:"varint,3,opt,name=wrong_tries,json=wrongTries,proto3" json:"wrong_tries,omitempty"` // The number of failed attempts before this proof.
+	NewSimCard     bool                   `protobuf:"varint,4,opt,name=new_sim_card,json=newSimCard,proto3" json:"new_sim_card,omitempty"`
+	EncryptedEmail string                 `protobuf:"bytes,55,opt,name=encrypted_email,json=encryptedEmail,proto3" json:"encrypted_email,omitempty"` // For an email address, the value of EmailAddress.address.
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *VerifiedProof) Reset() {
@@ -158,6 +159,13 @@ func (x *VerifiedProof) GetNewSimCard() bool {
 		return x.NewSimCard
 	}
 	return false
+}
+
+func (x *VerifiedProof) GetEncryptedEmail() string {
+	if x != nil {
+		return x.EncryptedEmail
+	}
+	return ""
 }
 
 // A Ticket is encrypted state that a client returns to the server later, such as a challenge, a QR link or
@@ -3286,7 +3294,7 @@ var File_actors_feature_signin_logins_proto protoreflect.FileDescriptor
 
 const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\n" +
-	"\"actors/feature/signin/logins.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\x1a\x1aactors/user/security.proto\x1a\"actors/feature/signin/signin.proto\"\x97\x01\n" +
+	"\"actors/feature/signin/logins.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\x1a\x1aactors/user/security.proto\x1a\"actors/feature/signin/signin.proto\"\xc0\x01\n" +
 	"\rVerifiedProof\x123\n" +
 	"\n" +
 	"credential\x18\x01 \x01(\v2\x13.kith.v1.CredentialR\n" +
@@ -3295,7 +3303,8 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\vwrong_tries\x18\x03 \x01(\rR\n" +
 	"wrongTries\x12 \n" +
 	"\fnew_sim_card\x18\x04 \x01(\bR\n" +
-	"newSimCard\"\x85\x03\n" +
+	"newSimCard\x12'\n" +
+	"\x0fencrypted_email\x187 \x01(\tR\x0eencryptedEmail\"\x85\x03\n" +
 	"\x06Ticket\x12%\n" +
 	"\x03use\x18\x01 \x01(\x0e2\x13.kith.v1.Ticket.UseR\x03use\x12\x16\n" +
 	"\x06device\x18\x02 \x01(\tR\x06device\x12\x14\n" +

@@ -195,20 +195,22 @@ const (
 	PushNotice_DOWNLOAD                   PushNotice_SecurityAlert = 6
 	PushNotice_DELETION                   PushNotice_SecurityAlert = 7
 	PushNotice_PUSH_OFF                   PushNotice_SecurityAlert = 8
+	PushNotice_NOTICE                     PushNotice_SecurityAlert = 55
 )
 
 // Enum value maps for PushNotice_SecurityAlert.
 var (
 	PushNotice_SecurityAlert_name = map[int32]string{
-		0: "SECURITY_ALERT_UNSPECIFIED",
-		1: "SIGN_IN",
-		2: "CREDENTIALS",
-		3: "RECOVERY",
-		4: "TOKEN_REUSE",
-		5: "EXPORT",
-		6: "DOWNLOAD",
-		7: "DELETION",
-		8: "PUSH_OFF",
+		0:  "SECURITY_ALERT_UNSPECIFIED",
+		1:  "SIGN_IN",
+		2:  "CREDENTIALS",
+		3:  "RECOVERY",
+		4:  "TOKEN_REUSE",
+		5:  "EXPORT",
+		6:  "DOWNLOAD",
+		7:  "DELETION",
+		8:  "PUSH_OFF",
+		55: "NOTICE",
 	}
 	PushNotice_SecurityAlert_value = map[string]int32{
 		"SECURITY_ALERT_UNSPECIFIED": 0,
@@ -220,6 +222,7 @@ var (
 		"DOWNLOAD":                   6,
 		"DELETION":                   7,
 		"PUSH_OFF":                   8,
+		"NOTICE":                     55,
 	}
 )
 
@@ -3679,7 +3682,7 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"\n" +
 	"not_before\x18\x05 \x01(\x03R\tnotBefore\x12\x17\n" +
 	"\aends_at\x18\x06 \x01(\x03R\x06endsAt\x12\x1a\n" +
-	"\brefusals\x18\a \x01(\rR\brefusals:o\x9a\xb5\x18k\b\x9d\x03\x1aLto send each notification only once and dismiss it when it no longer applies0\x01@\x01J\x01\bR\x06deviceX\x01r\aends_at\"\xcb\x05\n" +
+	"\brefusals\x18\a \x01(\rR\brefusals:o\x9a\xb5\x18k\b\x9d\x03\x1aLto send each notification only once and dismiss it when it no longer applies0\x01@\x01J\x01\bR\x06deviceX\x01r\aends_at\"\xd7\x05\n" +
 	"\n" +
 	"PushNotice\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
@@ -3700,7 +3703,7 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"\breminder\x18\r \x01(\bR\breminder\x127\n" +
 	"\apreview\x18\x0f \x01(\x0e2\x1d.kith.v1.PushSettings.PreviewR\apreview\x127\n" +
 	"\x05alert\x18\x10 \x01(\x0e2!.kith.v1.PushNotice.SecurityAlertR\x05alert\x122\n" +
-	"\x06person\x18\x11 \x01(\x0e2\x1a.kith.v1.PersonNotice.KindR\x06person\"\xa2\x01\n" +
+	"\x06person\x18\x11 \x01(\x0e2\x1a.kith.v1.PersonNotice.KindR\x06person\"\xae\x01\n" +
 	"\rSecurityAlert\x12\x1e\n" +
 	"\x1aSECURITY_ALERT_UNSPECIFIED\x10\x00\x12\v\n" +
 	"\aSIGN_IN\x10\x01\x12\x0f\n" +
@@ -3711,7 +3714,9 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"\x06EXPORT\x10\x05\x12\f\n" +
 	"\bDOWNLOAD\x10\x06\x12\f\n" +
 	"\bDELETION\x10\a\x12\f\n" +
-	"\bPUSH_OFF\x10\b\"\xb1\x01\n" +
+	"\bPUSH_OFF\x10\b\x12\n" +
+	"\n" +
+	"\x06NOTICE\x107\"\xb1\x01\n" +
 	"\rPushRetracted\x12\x18\n" +
 	"\amembers\x18\x01 \x03(\rR\amembers\x12\x17\n" +
 	"\aends_at\x18\x02 \x01(\x03R\x06endsAt:m\x9a\xb5\x18i\b\x9e\x03\x1aLto send each notification only once and dismiss it when it no longer applies0\x03@\x01X\x01j\amembersr\aends_at2\xc6\r\n" +

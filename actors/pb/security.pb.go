@@ -182,7 +182,7 @@ func (x SecurityEntry_What) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use SecurityEntry_What.Descriptor instead.
 func (SecurityEntry_What) EnumDescriptor() ([]byte, []int) {
-	return file_actors_user_security_proto_rawDescGZIP(), []int{2, 0}
+	return file_actors_user_security_proto_rawDescGZIP(), []int{3, 0}
 }
 
 // A Risk is a reason why a sign-in is unusual.
@@ -250,7 +250,7 @@ func (x SecurityEntry_Risk) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use SecurityEntry_Risk.Descriptor instead.
 func (SecurityEntry_Risk) EnumDescriptor() ([]byte, []int) {
-	return file_actors_user_security_proto_rawDescGZIP(), []int{2, 1}
+	return file_actors_user_security_proto_rawDescGZIP(), []int{3, 1}
 }
 
 // A Credential is a way for a user to prove their identity.
@@ -356,6 +356,59 @@ func (x *Credential) GetAddedBy() string {
 	return ""
 }
 
+// EmailAddress is the verified address of the user's MAIL credential.
+type EmailAddress struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Address       string                 `protobuf:"bytes,1,opt,name=address,proto3" json:"address,omitempty"` // Encrypted with a key that is not in backups. Data exports decrypt it.
+	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`       // The credential's name.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EmailAddress) Reset() {
+	*x = EmailAddress{}
+	mi := &file_actors_user_security_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EmailAddress) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EmailAddress) ProtoMessage() {}
+
+func (x *EmailAddress) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_user_security_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EmailAddress.ProtoReflect.Descriptor instead.
+func (*EmailAddress) Descriptor() ([]byte, []int) {
+	return file_actors_user_security_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *EmailAddress) GetAddress() string {
+	if x != nil {
+		return x.Address
+	}
+	return ""
+}
+
+func (x *EmailAddress) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
 // OwnCredentials lists a user's credentials. A credential name resolves to the user only while it is in
 // this list.
 type OwnCredentials struct {
@@ -383,7 +436,7 @@ type OwnCredentials struct {
 
 func (x *OwnCredentials) Reset() {
 	*x = OwnCredentials{}
-	mi := &file_actors_user_security_proto_msgTypes[1]
+	mi := &file_actors_user_security_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -395,7 +448,7 @@ func (x *OwnCredentials) String() string {
 func (*OwnCredentials) ProtoMessage() {}
 
 func (x *OwnCredentials) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_user_security_proto_msgTypes[1]
+	mi := &file_actors_user_security_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -408,7 +461,7 @@ func (x *OwnCredentials) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnCredentials.ProtoReflect.Descriptor instead.
 func (*OwnCredentials) Descriptor() ([]byte, []int) {
-	return file_actors_user_security_proto_rawDescGZIP(), []int{1}
+	return file_actors_user_security_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *OwnCredentials) GetCredentials() []*Credential {
@@ -515,7 +568,7 @@ type SecurityEntry struct {
 
 func (x *SecurityEntry) Reset() {
 	*x = SecurityEntry{}
-	mi := &file_actors_user_security_proto_msgTypes[2]
+	mi := &file_actors_user_security_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -527,7 +580,7 @@ func (x *SecurityEntry) String() string {
 func (*SecurityEntry) ProtoMessage() {}
 
 func (x *SecurityEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_user_security_proto_msgTypes[2]
+	mi := &file_actors_user_security_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -540,7 +593,7 @@ func (x *SecurityEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SecurityEntry.ProtoReflect.Descriptor instead.
 func (*SecurityEntry) Descriptor() ([]byte, []int) {
-	return file_actors_user_security_proto_rawDescGZIP(), []int{2}
+	return file_actors_user_security_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *SecurityEntry) GetWhat() SecurityEntry_What {
@@ -637,7 +690,10 @@ const file_actors_user_security_proto_rawDesc = "" +
 	"\bPROVIDER\x10\x05\x12\x10\n" +
 	"\fOTHER_DEVICE\x10\x06\x12\x13\n" +
 	"\x0fSECOND_PASSWORD\x10\a\x12\x11\n" +
-	"\rRECOVERY_MAIL\x10\b\"\xb8\x04\n" +
+	"\rRECOVERY_MAIL\x10\b\"\x9c\x01\n" +
+	"\fEmailAddress\x12\x18\n" +
+	"\aaddress\x18\x01 \x01(\tR\aaddress\x12\x18\n" +
+	"\x04name\x18\x02 \x01(\tB\x04\xb0\xb5\x18\x01R\x04name:X\x9a\xb5\x18T\b\xd5\a\x1a?to email you security notices (the address is stored encrypted)*\bsecurity0\x01@\x01X\x01\"\xa7\x04\n" +
 	"\x0eOwnCredentials\x125\n" +
 	"\vcredentials\x18\x01 \x03(\v2\x13.kith.v1.CredentialR\vcredentials\x12\x1d\n" +
 	"\alast_id\x18\x02 \x01(\rB\x04\xb0\xb5\x18\x01R\x06lastId\x12\x19\n" +
@@ -653,7 +709,7 @@ const file_actors_user_security_proto_rawDesc = "" +
 	" \x01(\x03R\x10reclaimStoppedAt\x12\x1f\n" +
 	"\vguards_from\x18\v \x01(\x03R\n" +
 	"guardsFrom\x12'\n" +
-	"\freclaimed_by\x18\f \x01(\tB\x04\xb0\xb5\x18\x01R\vreclaimedBy:p\x9a\xb5\x18l\b\x90\x02\x1aWto sign you in (email addresses, phone numbers and passwords are stored only as hashes)*\bsecurity0\x01@\x01X\x01\"\xf6\a\n" +
+	"\freclaimed_by\x18\f \x01(\tB\x04\xb0\xb5\x18\x01R\vreclaimedBy:_\x9a\xb5\x18[\b\x90\x02\x1aFto sign you in (phone numbers and passwords are stored only as hashes)*\bsecurity0\x01@\x01X\x01\"\xf6\a\n" +
 	"\rSecurityEntry\x12/\n" +
 	"\x04what\x18\x01 \x01(\x0e2\x1b.kith.v1.SecurityEntry.WhatR\x04what\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x16\n" +
@@ -700,8 +756,9 @@ const file_actors_user_security_proto_rawDesc = "" +
 	"\fMANY_AT_ONCE\x10\x05\x12\x15\n" +
 	"\x11IMPOSSIBLE_TRAVEL\x10\x06\x12\x0f\n" +
 	"\vDATA_CENTRE\x10\a\x12\x10\n" +
-	"\fNEW_SIM_CARD\x10\b:a\x9a\xb5\x18]\b\x91\x02\x1a1to show your account’s recent security activity*\bsecurity0\x01@\x01J\x03\x05\x06\aX\x03b\x10security_log_ttlBv\xaa\xb6\x18-\n" +
-	"\fnetwork type\x1a\x0fтип сети\"\f网络类型\xaa\xb6\x181\n" +
+	"\fNEW_SIM_CARD\x10\b:a\x9a\xb5\x18]\b\x91\x02\x1a1to show your account’s recent security activity*\bsecurity0\x01@\x01J\x03\x05\x06\aX\x03b\x10security_log_ttlB\xac\x03\xaa\xb6\x18-\n" +
+	"\fnetwork type\x1a\x0fтип сети\"\f网络类型\xaa\xb6\x18\xb1\x02\n" +
+	"?to email you security notices (the address is stored encrypted)\x1a\xa9\x01чтобы отправлять вам уведомления о безопасности (адрес почты хранится в зашифрованном виде)\"B通过邮件向你发送安全通知（邮箱地址加密保存）\xaa\xb6\x181\n" +
 	"\acarrier\x1a\x1bоператор связи\"\t运营商Z\x0ekith/actors/pbb\x06proto3"
 
 var (
@@ -717,14 +774,15 @@ func file_actors_user_security_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_user_security_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_actors_user_security_proto_msgTypes = make([]protoimpl.MessageInfo, 3)
+var file_actors_user_security_proto_msgTypes = make([]protoimpl.MessageInfo, 4)
 var file_actors_user_security_proto_goTypes = []any{
 	(Credential_Method)(0),  // 0: kith.v1.Credential.Method
 	(SecurityEntry_What)(0), // 1: kith.v1.SecurityEntry.What
 	(SecurityEntry_Risk)(0), // 2: kith.v1.SecurityEntry.Risk
 	(*Credential)(nil),      // 3: kith.v1.Credential
-	(*OwnCredentials)(nil),  // 4: kith.v1.OwnCredentials
-	(*SecurityEntry)(nil),   // 5: kith.v1.SecurityEntry
+	(*EmailAddress)(nil),    // 4: kith.v1.EmailAddress
+	(*OwnCredentials)(nil),  // 5: kith.v1.OwnCredentials
+	(*SecurityEntry)(nil),   // 6: kith.v1.SecurityEntry
 }
 var file_actors_user_security_proto_depIdxs = []int32{
 	0, // 0: kith.v1.Credential.method:type_name -> kith.v1.Credential.Method
@@ -751,7 +809,7 @@ func file_actors_user_security_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_user_security_proto_rawDesc), len(file_actors_user_security_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   3,
+			NumMessages:   4,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

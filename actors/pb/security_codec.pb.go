@@ -9,6 +9,12 @@ func (m *Credential) MarshalToSizedBufferVT(b []byte) (int, error) { return Prot
 func (m *Credential) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
 func (m *Credential) CloneVT() *Credential                         { return ProtoClone(m).(*Credential) }
 
+func (m *EmailAddress) SizeVT() int                                  { return ProtoSize(m) }
+func (m *EmailAddress) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
+func (m *EmailAddress) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
+func (m *EmailAddress) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
+func (m *EmailAddress) CloneVT() *EmailAddress                       { return ProtoClone(m).(*EmailAddress) }
+
 func (m *OwnCredentials) SizeVT() int                { return ProtoSize(m) }
 func (m *OwnCredentials) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
 func (m *OwnCredentials) MarshalToSizedBufferVT(b []byte) (int, error) {

@@ -1006,10 +1006,11 @@ type CaseDecision struct {
 	Outcome CaseDecision_Outcome   `protobuf:"varint,1,opt,name=outcome,proto3,enum=kith.v1.CaseDecision_Outcome" json:"outcome,omitempty"`
 	// The explanation for the sanctioned user or the requester, up to 4,096 characters. Reporters do not
 	// receive it. Required except with DISMISS.
-	Statement     string        `protobuf:"bytes,2,opt,name=statement,proto3" json:"statement,omitempty"`
-	Sanction      Sanction_Kind `protobuf:"varint,3,opt,name=sanction,proto3,enum=kith.v1.Sanction_Kind" json:"sanction,omitempty"`     // With SANCTION.
-	DurationHours uint32        `protobuf:"varint,4,opt,name=duration_hours,json=durationHours,proto3" json:"duration_hours,omitempty"` // With SANCTION. Zero means until it is lifted.
-	RemoveContent bool          `protobuf:"varint,5,opt,name=remove_content,json=removeContent,proto3" json:"remove_content,omitempty"` // With SANCTION: also deletes the reported content.
+	Statement     string          `protobuf:"bytes,2,opt,name=statement,proto3" json:"statement,omitempty"`
+	Incident      *IncidentNotice `protobuf:"bytes,55,opt,name=incident,proto3" json:"incident,omitempty"`                                // With NOTIFY. Its recipients do not receive the statement.
+	Sanction      Sanction_Kind   `protobuf:"varint,3,opt,name=sanction,proto3,enum=kith.v1.Sanction_Kind" json:"sanction,omitempty"`     // With SANCTION.
+	DurationHours uint32          `protobuf:"varint,4,opt,name=duration_hours,json=durationHours,proto3" json:"duration_hours,omitempty"` // With SANCTION. Zero means until it is lifted.
+	RemoveContent bool            `protobuf:"varint,5,opt,name=remove_content,json=removeContent,proto3" json:"remove_content,omitempty"` // With SANCTION: also deletes the reported content.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1056,6 +1057,13 @@ func (x *CaseDecision) GetStatement() string {
 		return x.Statement
 	}
 	return ""
+}
+
+func (x *CaseDecision) GetIncident() *IncidentNotice {
+	if x != nil {
+		return x.Incident
+	}
+	return nil
 }
 
 func (x *CaseDecision) GetSanction() Sanction_Kind {
@@ -1291,7 +1299,7 @@ var File_actors_trust_trust_proto protoreflect.FileDescriptor
 
 const file_actors_trust_trust_proto_rawDesc = "" +
 	"\n" +
-	"\x18actors/trust/trust.proto\x12\akith.v1\x1a&actors/feature/messages/messages.proto\x1a(actors/feature/sanctions/sanctions.proto\x1a actors/feature/staff/staff.proto\x1a\x17actors/pb/options.proto\"\xd1\n" +
+	"\x18actors/trust/trust.proto\x12\akith.v1\x1a&actors/feature/messages/messages.proto\x1a(actors/feature/sanctions/sanctions.proto\x1a4actors/feature/servicemessages/servicemessages.proto\x1a actors/feature/staff/staff.proto\x1a\x17actors/pb/options.proto\"\xd1\n" +
 	"\n" +
 	"\x04Case\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12&\n" +
@@ -1407,10 +1415,11 @@ const file_actors_trust_trust_proto_rawDesc = "" +
 	"\acontext\x18\x03 \x01(\bR\acontext\x12\x1e\n" +
 	"\n" +
 	"unverified\x18\x04 \x01(\bR\n" +
-	"unverified\"\xc8\x03\n" +
+	"unverified\"\xfd\x03\n" +
 	"\fCaseDecision\x127\n" +
 	"\aoutcome\x18\x01 \x01(\x0e2\x1d.kith.v1.CaseDecision.OutcomeR\aoutcome\x12\x1c\n" +
-	"\tstatement\x18\x02 \x01(\tR\tstatement\x122\n" +
+	"\tstatement\x18\x02 \x01(\tR\tstatement\x123\n" +
+	"\bincident\x187 \x01(\v2\x17.kith.v1.IncidentNoticeR\bincident\x122\n" +
 	"\bsanction\x18\x03 \x01(\x0e2\x16.kith.v1.Sanction.KindR\bsanction\x12%\n" +
 	"\x0eduration_hours\x18\x04 \x01(\rR\rdurationHours\x12%\n" +
 	"\x0eremove_content\x18\x05 \x01(\bR\rremoveContent\"\xde\x01\n" +
@@ -1492,7 +1501,8 @@ var file_actors_trust_trust_proto_goTypes = []any{
 	(*CaseDeadlineAlert)(nil),    // 14: kith.v1.CaseDeadlineAlert
 	(StaffMember_Role)(0),        // 15: kith.v1.StaffMember.Role
 	(*Content)(nil),              // 16: kith.v1.Content
-	(Sanction_Kind)(0),           // 17: kith.v1.Sanction.Kind
+	(*IncidentNotice)(nil),       // 17: kith.v1.IncidentNotice
+	(Sanction_Kind)(0),           // 18: kith.v1.Sanction.Kind
 }
 var file_actors_trust_trust_proto_depIdxs = []int32{
 	0,  // 0: kith.v1.Case.kind:type_name -> kith.v1.Case.Kind
@@ -1510,16 +1520,17 @@ var file_actors_trust_trust_proto_depIdxs = []int32{
 	11, // 12: kith.v1.CaseEntry.decision:type_name -> kith.v1.CaseDecision
 	16, // 13: kith.v1.Evidence.content:type_name -> kith.v1.Content
 	5,  // 14: kith.v1.CaseDecision.outcome:type_name -> kith.v1.CaseDecision.Outcome
-	17, // 15: kith.v1.CaseDecision.sanction:type_name -> kith.v1.Sanction.Kind
-	0,  // 16: kith.v1.CaseQueued.kind:type_name -> kith.v1.Case.Kind
-	15, // 17: kith.v1.CaseQueued.queue:type_name -> kith.v1.StaffMember.Role
-	15, // 18: kith.v1.CaseDeadlineAlert.queue:type_name -> kith.v1.StaffMember.Role
-	6,  // 19: kith.v1.CaseDeadlineAlert.level:type_name -> kith.v1.CaseDeadlineAlert.Level
-	20, // [20:20] is the sub-list for method output_type
-	20, // [20:20] is the sub-list for method input_type
-	20, // [20:20] is the sub-list for extension type_name
-	20, // [20:20] is the sub-list for extension extendee
-	0,  // [0:20] is the sub-list for field type_name
+	17, // 15: kith.v1.CaseDecision.incident:type_name -> kith.v1.IncidentNotice
+	18, // 16: kith.v1.CaseDecision.sanction:type_name -> kith.v1.Sanction.Kind
+	0,  // 17: kith.v1.CaseQueued.kind:type_name -> kith.v1.Case.Kind
+	15, // 18: kith.v1.CaseQueued.queue:type_name -> kith.v1.StaffMember.Role
+	15, // 19: kith.v1.CaseDeadlineAlert.queue:type_name -> kith.v1.StaffMember.Role
+	6,  // 20: kith.v1.CaseDeadlineAlert.level:type_name -> kith.v1.CaseDeadlineAlert.Level
+	21, // [21:21] is the sub-list for method output_type
+	21, // [21:21] is the sub-list for method input_type
+	21, // [21:21] is the sub-list for extension type_name
+	21, // [21:21] is the sub-list for extension extendee
+	0,  // [0:21] is the sub-list for field type_name
 }
 
 func init() { file_actors_trust_trust_proto_init() }
@@ -1529,6 +1540,7 @@ func file_actors_trust_trust_proto_init() {
 	}
 	file_actors_feature_messages_messages_proto_init()
 	file_actors_feature_sanctions_sanctions_proto_init()
+	file_actors_feature_servicemessages_servicemessages_proto_init()
 	file_actors_feature_staff_staff_proto_init()
 	file_actors_pb_options_proto_init()
 	type x struct{}

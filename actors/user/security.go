@@ -19,6 +19,9 @@ var (
 	SecurityLog = entity.TableBy[pb.SecurityEntryKey]()
 )
 
+// Emails stores the encrypted address for security notices. The signin feature writes it.
+var Emails = entity.OneRow[pb.EmailAddress]()
+
 const day = 24 * time.Hour
 
 // MaxProbation is the maximum of unusual_sign_in_delay. A probation that ends later must have started

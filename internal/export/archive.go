@@ -37,6 +37,9 @@ type Source func(look func(v *entity.View)) error
 
 // An Archive describes one user's data export.
 type Archive struct {
+	// DecryptEmail decrypts a stored email address. If it is nil, the address stays encrypted.
+	DecryptEmail func(t entity.Tenant, encrypted string) string
+
 	Who      entity.Caller
 	Source   Source
 	Fetch    Fetch  // if nil, uploaded files are omitted

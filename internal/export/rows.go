@@ -99,8 +99,11 @@ func (pg *pager) row(r entity.ExportedRow) error {
 // numbers lists the key parts that hold internal IDs. They appear only in the JSON.
 var numbers = []string{"hour", "small", "user", "seq", "room", "number", "id"}
 
-// prepare loads the user names and conversation titles needed to render r.
+// prepare loads the user names and conversation titles needed to render r, and decrypts an email address.
 func (w *writer) prepare(r entity.ExportedRow) error {
+	if email, ok := r.Row.(*pb.EmailAddress); ok && w.DecryptEmail != nil {
+		email.Address = w.DecryptEmail(w.Who.Tenant, email.Address)
+	}
 	for _, p := range r.Key {
 		if id, err := strconv.ParseUint(p.Value, 10, entity.NumberBits); err == nil && p.Name == conversation {
 			if err := w.loadTitle(id); err != nil {

@@ -70,7 +70,7 @@ func (n *Node) writeExport(to io.Writer, who entity.Caller, language string, all
 	fetch := func(place *pb.FilePlace) (*export.OpenFile, error) {
 		return n.fetchForExport(who, place, func() error { return source(func(*entity.View) {}) })
 	}
-	return export.Archive{Who: who, Language: language, At: n.Host.Now(), Source: source, Fetch: fetch}.Write(to)
+	return export.Archive{Who: who, Language: language, At: n.Host.Now(), Source: source, Fetch: fetch, DecryptEmail: n.SignIn.DecryptEmail}.Write(to)
 }
 
 // fetchForExport opens a file through the download path. It waits for a free transfer slot, but fails

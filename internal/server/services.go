@@ -64,6 +64,7 @@ func (n *Node) listServices(clockRight bool) []service {
 		{Open: n.openBackups, Run: n.runBackups},
 		n.fileService(),
 		n.pushService(),
+		n.mailerService(),
 		{Mount: n.mountMailbox},
 		n.assistantService(),
 		n.translationService(),

@@ -1,8 +1,10 @@
 package server
 
 import (
+	"context"
 	"strings"
 
+	"kith/actors/host"
 	"kith/actors/tenancy"
 	"kith/internal/service/signin"
 )
@@ -15,6 +17,16 @@ func (n *Node) openSignIn() error {
 		Tenants: n.Tenants, Settings: func(t *tenancy.Tenant) *signin.Tenant { return settingsOf(t).signIn }, Page: n.SignInURL, Pool: n.outbound,
 	})
 	return nil
+}
+
+// mailerService emails security notices.
+func (n *Node) mailerService() service {
+	mailer := signin.NewMailer(n.Log)
+	return service{
+		Consumers: func() map[string]host.Consumer { return map[string]host.Consumer{signin.MailerName: mailer} },
+		Start:     func() error { mailer.Serve(n.SignIn, localSubmitter{n.Host}); return nil },
+		Stop:      func(ctx context.Context) error { mailer.Stop(ctx); return nil },
+	}
 }
 
 // SignInURL returns the public URL for tenants without sign_in.url. It replaces 127.0.0.1 with localhost,

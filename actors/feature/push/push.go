@@ -40,6 +40,7 @@ var Feature = entity.Feature{Name: "push", Parts: []entity.Part{
 	entity.After(onConsentWithdrawn),
 
 	entity.After(alertOnCredentialsChanged),
+	entity.Before(alertOnSecurityNotice),
 	entity.After(alertOnExportRequested),
 	entity.After(alertOnExportDownloaded),
 	entity.After(alertOnDeletionScheduled),

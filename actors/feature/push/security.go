@@ -19,6 +19,7 @@ func alertTextOf(alert pb.PushNotice_SecurityAlert) alertText {
 		pb.PushNotice_DOWNLOAD:    {tag: "s:download", phrase: "A copy of your data was downloaded"},
 		pb.PushNotice_DELETION:    {tag: "s:deletion", phrase: "Your account is scheduled for deletion"},
 		pb.PushNotice_PUSH_OFF:    {tag: "s:push-off", phrase: "Notifications and security alerts were turned off on all your devices"},
+		pb.PushNotice_NOTICE:      {tag: "s:notice", phrase: "Important security notice"},
 	}[alert]
 }
 
@@ -43,6 +44,11 @@ func alertOnCredentialsChanged(tx *entity.Tx, e *pb.CredentialsChanged) error {
 	case pb.SecurityEntry_RESET_ASKED, pb.SecurityEntry_RECLAIM_STARTED:
 		alertOtherDevices(tx, pb.PushNotice_RECOVERY)
 	}
+	return nil
+}
+
+func alertOnSecurityNotice(tx *entity.Tx, _ *pb.StoreSecurityNoticeRequest) error {
+	alertOtherDevices(tx, pb.PushNotice_NOTICE)
 	return nil
 }
 

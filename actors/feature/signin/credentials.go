@@ -69,6 +69,7 @@ func storeCredential(tx *entity.Tx, req *pb.StoreCredentialRequest) (*pb.StoreCr
 		return nil, err
 	}
 	if owns(tx, req.Proved) {
+		storeEmail(tx, req.Proved)
 		applyServerOverride(tx)
 		return resp, nil
 	}
@@ -91,6 +92,7 @@ func storeCredential(tx *entity.Tx, req *pb.StoreCredentialRequest) (*pb.StoreCr
 		replace(tx, c, req.Replaces)
 		applyServerOverride(tx)
 		noteNumber(tx, req.Proved)
+		storeEmail(tx, req.Proved)
 	}
 	return resp, nil
 }

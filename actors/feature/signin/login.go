@@ -99,6 +99,7 @@ func signInDevice(tx *entity.Tx, req *pb.SignInDeviceRequest) (*pb.SignInDeviceR
 			return nil, err
 		}
 	}
+	storeEmail(tx, req.First)
 	tx.Emit(&pb.SignedIn{DeviceId: tx.Caller().Device, Model: req.Model, Os: req.Os, App: req.App})
 	return &pb.SignInDeviceResponse{IssuedAt: issue(tx, &pb.Login{Id: req.First.Id, Created: created, Reclaimed: req.Reclaim}, req.City), Created: created}, nil
 }

@@ -53,6 +53,7 @@ var Feature = entity.Feature{Name: "signin", Parts: []entity.Part{
 	entity.Command(storeCredential),
 	entity.Command(remove),
 	entity.Command(nameLost),
+	entity.After(deleteEmailOnCredentialsChanged),
 	entity.After(onAccountErased),
 	entity.Before(beforeClaimName),
 	entity.Before(beforeDropName),

@@ -1,6 +1,7 @@
 package webhooks
 
 import (
+	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/actors/policy"
@@ -16,9 +17,9 @@ var (
 )
 
 // checkSent checks a new message. It skips forwarded messages, which were checked in their original
-// conversation, and generated ones, which were moderated before they were streamed.
+// conversation, generated ones, which were moderated before they were streamed, and service messages.
 func checkSent(tx *entity.Tx, sent *pb.MessageSent) error {
-	if !CheckEnabled.Of(tx) || sent.Forwarded != nil || sent.Generated != nil {
+	if !CheckEnabled.Of(tx) || sent.Forwarded != nil || sent.Generated != nil || conversation.Of(tx).GetType() == pb.Conversation_SERVICE {
 		return nil
 	}
 	return check(tx, &pb.CheckMessageRequest{ConversationId: tx.Self().ID, Content: sent.Content, Setting: settingOf(tx, tx.Head().Message)})

@@ -30,6 +30,7 @@ var (
 	phoneNumber  = Field{"phone_number", "Your phone number"}
 	code         = Field{"code", "Your sign-in code"}
 	origin       = Field{"origin", "The operating system, city and network the code was requested from"}
+	notice       = Field{"notice", "Security notices sent to you"}
 	signsIn      = Field{"sign_in", "When you sign in to this server"}
 	ipAddress    = Field{"ip_address", "Your IP address and browser type"}
 	mapArea      = Field{"map_area", "The area shown on the map, which can be where you or the people you chat with are"}
@@ -79,8 +80,8 @@ var (
 	PushWebhook = declare(Push.title, Push.purpose,
 		append([]key{{"user_id", account}, {"device_id", device}, {"notification", notification}, {"tenant", impersonal}}, Push.keys...)...)
 
-	Mail = declare("Email codes", "Sends you a code when you sign in with your email address.",
-		key{"to", mailAddress}, key{"code", code}, key{"text", origin}, key{"from", impersonal}, key{"tenant", impersonal})
+	Mail = declare("Email delivery", "Sends you sign-in codes and security notices.",
+		key{"to", mailAddress}, key{"code", code}, key{"text", origin}, key{"notice", notice}, key{"from", impersonal}, key{"tenant", impersonal})
 	Phone = declare("SMS and phone call codes", "Sends you a code when you sign in with your phone number.",
 		key{"to", phoneNumber}, key{"code", code}, key{"text", code}, key{"from", code}, key{"tenant", impersonal})
 	SignIn = declare("Sign-in", "Verifies your identity if you sign in with this service.",

@@ -76,6 +76,7 @@ func (s *Service) Mount(h *httpapi.Server) error {
 	return h.Mount(
 		httpapi.Route{Path: Prefix + "{page...}", Name: "public_pages", Serve: s.serve},
 		httpapi.Route{Path: SitemapPath, Name: "public_pages", Serve: s.serve},
+		httpapi.Route{Path: incidentsPath, Name: "public_pages", Serve: s.serveIncidents},
 		httpapi.Route{Path: StylePath, Name: "page", Serve: httpapi.StaticFile(StylePath, Style, true)},
 		httpapi.Route{Path: "/robots.txt", Name: "page", Serve: s.serveRobots},
 		httpapi.Route{Path: processors.Path, Name: "processors", Serve: s.serveProcessors},
@@ -114,17 +115,22 @@ func (s *Service) serveRobots(x *httpapi.Exchange) *httpapi.Problem {
 	return nil
 }
 
-// serveProcessors lists a tenant's data processors. The tenant is selected by the tenant query parameter,
-// or else by the host name if that is unambiguous.
+// tenantOf selects a tenant by the tenant query parameter, or else by the host name if that is unambiguous.
+func (s *Service) tenantOf(x *httpapi.Exchange) (tenant entity.Tenant, found bool) {
+	name := string(x.Ctx.QueryArgs().Peek("tenant"))
+	if there := s.Sites(x.Host()); name == "" && (len(there) == 1 || len(there) > 1 && there[0].Default) {
+		return there[0].Tenant, true
+	}
+	return s.Tenant(name)
+}
+
+// serveProcessors lists a tenant's data processors.
 func (s *Service) serveProcessors(x *httpapi.Exchange) *httpapi.Problem {
 	if p := s.limit(x, false); p != nil {
 		return p
 	}
 	args := x.Ctx.QueryArgs()
-	tenant, found := s.Tenant(string(args.Peek("tenant")))
-	if there := s.Sites(x.Host()); len(args.Peek("tenant")) == 0 && (len(there) == 1 || len(there) > 1 && there[0].Default) {
-		tenant, found = there[0].Tenant, true
-	}
+	tenant, found := s.tenantOf(x)
 	if !found {
 		return pageNotFound(x)
 	}

@@ -9,6 +9,7 @@ import (
 	"golang.org/x/net/idna"
 	"golang.org/x/text/width"
 
+	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/actors/phonenumber"
 )
@@ -52,6 +53,25 @@ func (rq *request) address(text string) (string, *pb.Credential, error) {
 		return "", nil, errInvalidPhoneNumber
 	}
 	return "", nil, errInvalidEmailOrPhone
+}
+
+// addressChallenge is like challenge for the results of address. The proof of an email address carries it in
+// encrypted form, so that the account can store it once it is verified.
+func (rq *request) addressChallenge(to string, c *pb.Credential) *pb.VerifiedProof {
+	proof := challenge(c)
+	if c.GetMethod() == pb.Credential_MAIL {
+		proof.EncryptedEmail = rq.emails.seal(&pb.Ticket{Notes: []string{to}})
+	}
+	return proof
+}
+
+// DecryptEmail returns a stored email address, or "" if the tenant no longer has the key that encrypted it.
+func (s *Service) DecryptEmail(number entity.Tenant, encrypted string) string {
+	t := s.tenants.Of(s.Tenants.Get(number))
+	if t == nil {
+		return ""
+	}
+	return strings.Join(t.emails.open(encrypted).GetNotes(), "")
 }
 
 // normalizeEmail returns an address in lower-case ASCII: "ann@xn--bcher-kva.example" for

@@ -106,7 +106,7 @@ func (rq *request) newCode(req *pb.SendCodeRequest) (*pendingCode, error) {
 		return nil, err
 	}
 	code := &pendingCode{
-		credential: c, ticket: rq.ticket(pb.Ticket_CODE, challenge(c), make([]string, codeNotes)...),
+		credential: c, ticket: rq.ticket(pb.Ticket_CODE, rq.addressChallenge(to, c), make([]string, codeNotes)...),
 		message: codeMessage{To: to, By: byMail}, language: req.Language,
 		reply: &pb.SendCodeResponse{ExpiresIn: uint32(ticketTTLs[pb.Ticket_CODE] / time.Second)},
 	}

@@ -38,7 +38,7 @@ type Config struct {
 	// DataCentres lists autonomous systems, such as "AS16509", whose sign-ins are treated as unusual. It
 	// requires an ASN database in network_maps. Default: only networks that a database marks as anonymous.
 	DataCentres []string `toml:"data_centres"`
-	// Mail configures verification codes by email.
+	// Mail configures email for verification codes and security notices.
 	Mail Mail `toml:"mail"`
 	// Phone configures verification codes by SMS and phone call.
 	Phone Phone `toml:"phone"`
@@ -46,7 +46,7 @@ type Config struct {
 	Providers map[string]Provider `toml:"providers"`
 }
 
-// Mail configures the SMTP server that sends verification codes.
+// Mail configures the SMTP server that sends verification codes and security notices.
 type Mail struct {
 	// Server is the SMTP server's "host:port". Port 465 uses implicit TLS. Other ports require STARTTLS,
 	// except on localhost. Default: none.

@@ -51,8 +51,8 @@ func (rq *request) offeredCredential(req *pb.AddCredentialRequest) (*pb.Verified
 	case rq.Caller.Key() == "":
 		return nil, errVerifiedRequiresServerKey
 	}
-	_, c, err := rq.address(req.Verified)
-	return challenge(c), err
+	to, c, err := rq.address(req.Verified)
+	return rq.addressChallenge(to, c), err
 }
 
 // storeCredential adds a verified credential to the caller's account. It checks for conflicts only after

@@ -22,8 +22,7 @@ import (
 	"kith/internal/legal/processors"
 )
 
-// codeMessage is an email, SMS or call that carries a verification code. Nothing else is sent to an
-// address, because the server knows it only during the request for the code. Its JSON form is the
+// codeMessage is an email, SMS or call that carries a verification code. Its JSON form is the
 // webhook's data.
 type codeMessage struct {
 	Tenant string `json:"tenant"`
@@ -93,7 +92,7 @@ func (rq *request) deliver(cm codeMessage, language string) (got receipt, err er
 		}
 		cm.Text += "\n\n" + words.warning
 		return got, rq.callUpstream(rq.mailUpstream, func(ctx context.Context) error {
-			return rq.Mail.send(ctx, cm, fmt.Sprintf(words.subject, cm.Code, rq.host()), rq.host())
+			return rq.Mail.send(ctx, email{id: rand.Text(), to: cm.To, subject: fmt.Sprintf(words.subject, cm.Code, rq.host()), text: cm.Text}, rq.host())
 		})
 	case cm.By != byMail && rq.Phone.URL != "":
 		body, err := json.Marshal(map[string]any{"type": "code." + cm.By, "timestamp": rq.Node.Now().UTC(), "data": cm})
@@ -126,17 +125,23 @@ func (rq *request) origin() string {
 	return strings.Join(slices.DeleteFunc(parts, func(p string) bool { return p == "" }), ", ")
 }
 
+// An email is a plain-text message. id is the local part of its Message-ID.
+type email struct{ id, to, subject, text string }
+
+// errRecipientRejected is a permanent (5xx) reply to the SMTP command RCPT TO.
+var errRecipientRejected = errors.New("the SMTP server rejected the recipient")
+
 // send sends an email. Its errors omit the SMTP server's response text, which may contain the recipient's
 // address.
-func (m Mail) send(ctx context.Context, cm codeMessage, subject, domain string) error {
+func (m Mail) send(ctx context.Context, e email, domain string) error {
 	msg := mail.NewMsg(mail.WithNoDefaultUserAgent())
-	if errors.Join(msg.From(m.From), msg.To(cm.To)) != nil {
+	if errors.Join(msg.From(m.From), msg.To(e.to)) != nil {
 		return errEmailUndeliverable
 	}
-	msg.Subject(subject)
-	msg.SetMessageIDWithValue(rand.Text() + "@" + domain)
+	msg.Subject(e.subject)
+	msg.SetMessageIDWithValue(e.id + "@" + domain)
 	msg.SetGenHeader("Auto-Submitted", "auto-generated")
-	msg.SetBodyString(mail.TypeTextPlain, cm.Text+"\n")
+	msg.SetBodyString(mail.TypeTextPlain, e.text+"\n")
 	client, err := m.client(ctx, domain)
 	if err == nil {
 		err = client.DialWithContext(ctx)
@@ -150,6 +155,8 @@ func (m Mail) send(ctx context.Context, cm codeMessage, subject, domain string) 
 	switch {
 	case err == nil || msg.IsDelivered():
 		return nil
+	case said && refused.Reason == mail.ErrSMTPRcptTo && refused.ErrorCode()/100 == 5:
+		return fmt.Errorf("%w: SMTP status %d %s", errRecipientRejected, refused.ErrorCode(), refused.EnhancedStatusCode())
 	case said:
 		return fmt.Errorf("%s: SMTP status %d %s", refused.Reason, refused.ErrorCode(), refused.EnhancedStatusCode())
 	}

@@ -5,7 +5,7 @@
 // The service stores nothing: between requests, the client carries the state in an encrypted
 // ticket (tickets.go). Each sign-in method has a file and produces a proof: codes.go,
 // passwords.go, passkeys.go, providers.go and links.go. finish.go exchanges proofs for tokens, and
-// credentials.go adds them to an account.
+// credentials.go adds them to an account. mailer.go emails security notices to verified addresses.
 package signin
 
 import (
@@ -81,7 +81,7 @@ type Tenant struct {
 	Policy   *policy.Policy
 	Audience string
 	GeoIP    GeoIP
-	Key      ed25519.PrivateKey // signs tokens; also keys codes and tickets, because it is never backed up
+	Key      ed25519.PrivateKey // signs tokens; also keys codes, tickets and stored addresses, because it is never backed up
 }
 
 // Service handles the sign-in methods of all tenants. It is safe for concurrent use.
@@ -101,6 +101,7 @@ type tenant struct {
 	label                                       string
 	suspended                                   bool
 	tickets                                     ticketCodec
+	emails                                      ticketCodec // encrypts stored email addresses
 	providers                                   map[string]*provider
 	mailUpstream, phoneUpstream, breachUpstream upstream
 }
@@ -132,6 +133,7 @@ func (s *Service) newTenant(of *tenancy.Tenant, _ *tenant) *tenant {
 		phoneUpstream:  newUpstream("phone", "the SMS and call service"),
 		breachUpstream: newUpstream("breached_passwords", "the breached password service"),
 	}
+	ready.emails = newTicketCodec(ready.tickets.mac("email addresses", nil))
 	for name, p := range t.Providers {
 		p.Title = cmp.Or(p.Title, name)
 		ready.providers[name] = &provider{Provider: p, upstream: newUpstream(name, p.Title)}

@@ -308,6 +308,26 @@ export interface Methods {
   /** Roles returns the roles that the caller can use. */
   'Staff.Roles': [StaffRolesRequest, StaffRolesResponse];
   /**
+   * Send starts a delivery in the background, and returns its ID. Poll Get for its progress. Incident notices
+   * need a second approver, so they are sent with Cases.Decide instead.
+   */
+  'ServiceMessages.Send': [SendServiceMessageRequest, SendServiceMessageResponse];
+  /** Get returns a service message or a dry run, with its progress. */
+  'ServiceMessages.Get': [GetServiceMessageRequest, GetServiceMessageResponse];
+  /** List returns service messages, newest first. It omits dry runs, so a page can be short. */
+  'ServiceMessages.List': [ListServiceMessagesRequest, ListServiceMessagesResponse];
+  /** Cancel stops a delivery. Users who already have the message keep it. An incident notice cannot be canceled. */
+  'ServiceMessages.Cancel': [CancelServiceMessageRequest, CancelServiceMessageResponse];
+  /** GetSettings returns the caller's survey setting. Marketing depends on the consent `marketing` instead. */
+  'ServiceMessages.GetSettings': [GetServiceSettingsRequest, GetServiceSettingsResponse];
+  /** SetSettings opts the caller out of surveys, or back in. */
+  'ServiceMessages.SetSettings': [SetServiceSettingsRequest, SetServiceSettingsResponse];
+  /**
+   * SecurityNotices returns the caller's latest security and incident notices, newest first. Unlike the chat,
+   * it is available to suspended users.
+   */
+  'ServiceMessages.SecurityNotices': [SecurityNoticesRequest, SecurityNoticesResponse];
+  /**
    * Open opens a support or rights request for the caller. Privacy staff can also open a rights request for
    * another user, a legal case or an incident. To report abuse, use Reports.Send.
    */
@@ -1951,6 +1971,10 @@ export type Query =
   | 'Favourites.List'
   | 'Browsing.List'
   | 'Staff.Roles'
+  | 'ServiceMessages.Get'
+  | 'ServiceMessages.List'
+  | 'ServiceMessages.GetSettings'
+  | 'ServiceMessages.SecurityNotices'
   | 'Cases.Get'
   | 'Cases.Mine'
   | 'Cases.List'
@@ -2095,6 +2119,9 @@ export interface Events {
   AnswerEnded: AnswerEnded;
   GrantsChanged: GrantsChanged;
   FavouritesChanged: FavouritesChanged;
+  IncidentPublished: IncidentPublished;
+  ServiceSettingsChanged: ServiceSettingsChanged;
+  SecurityEmailDue: SecurityEmailDue;
   CaseQueued: CaseQueued;
   CaseDeadlineAlert: CaseDeadlineAlert;
   CaseUpdated: CaseUpdated;
@@ -2438,7 +2465,9 @@ export type ConversationType =
   /** A live chat whose messages are not stored. */
   | 'ROOM'
   /** A user's saved messages. That user is the only member. */
-  | 'SAVED';
+  | 'SAVED'
+  /** The operator's messages to one user. It is read-only, and clients must mark it as verified. */
+  | 'SERVICE';
 
 /** Visibility controls what non-members can see of a tribe. */
 export type ConversationVisibility =
@@ -4153,6 +4182,179 @@ export type SanctionKind =
   /** The user's tribe, channel, group or page is no longer public. */
   | 'DELISTED';
 
+/** A ServiceAudience selects the recipients of a message. Set exactly one field. */
+export interface ServiceAudience {
+  /** Up to 1,000 users. Duplicates and IDs without an account are ignored. */
+  user_ids?: string[];
+  /** All accounts that exist when the delivery starts. */
+  everyone?: boolean;
+  /** The accounts that were created by this time, in Unix milliseconds. */
+  existed_at?: number;
+}
+
+/**
+ * An IncidentNotice tells users about a security incident. All four texts are required, and can have up to 950
+ * characters each. They are public, regardless of the audience.
+ */
+export interface IncidentNotice {
+  what_happened?: string;
+  impact?: string;
+  /** What the operator has done. */
+  measures?: string;
+  /** What users can do to reduce their risk. */
+  advice?: string;
+  /** The language of the texts, for their headings: "en" (default), "ru" or "zh". */
+  language?: string;
+  audience?: ServiceAudience;
+}
+
+export interface SendServiceMessageRequest {
+  request_id?: string;
+  category?: ServiceMessageCategory;
+  audience?: ServiceAudience;
+  /** One line of up to 100 characters. It is also the email's subject. */
+  title?: string;
+  /** Plain text of up to 3,900 characters. */
+  text?: string;
+  /** Counts the recipients without sending anything. `title` and `text` are ignored. */
+  dry_run?: boolean;
+}
+
+export interface SendServiceMessageResponse {
+  id?: number;
+}
+
+export interface GetServiceMessageRequest {
+  id?: number;
+}
+
+export interface GetServiceMessageResponse {
+  message?: ServiceMessage;
+}
+
+export interface ListServiceMessagesRequest {
+  /** The cursor from the previous response. Omit it for the first page. */
+  cursor?: string;
+  /** The page size. The tenant's policy sets the default and maximum. */
+  limit?: number;
+}
+
+export interface ListServiceMessagesResponse {
+  messages?: ServiceMessage[];
+  /** The cursor for the next page. Empty on the last page. */
+  cursor?: string;
+  /** The categories that Send accepts. */
+  categories?: ServiceMessageCategory[];
+}
+
+export interface CancelServiceMessageRequest {
+  request_id?: string;
+  id?: number;
+}
+
+export type CancelServiceMessageResponse = Record<string, never>;
+
+export type GetServiceSettingsRequest = Record<string, never>;
+
+export interface GetServiceSettingsResponse {
+  surveys_off?: boolean;
+}
+
+export interface SetServiceSettingsRequest {
+  request_id?: string;
+  surveys_off?: boolean;
+}
+
+export type SetServiceSettingsResponse = Record<string, never>;
+
+export type SecurityNoticesRequest = Record<string, never>;
+
+export interface SecurityNoticesResponse {
+  notices?: SecurityNotice[];
+}
+
+/** IncidentPublished is sent when an incident notice is approved. Only webhooks receive it. */
+export interface IncidentPublished {
+  case_id?: number;
+  /** Pass it to ServiceMessages.Get to follow the delivery. */
+  service_message_id?: number;
+  /** Its audience omits `user_ids`. */
+  notice?: IncidentNotice;
+}
+
+/** ServiceSettingsChanged is sent to the user's devices when they opt out of surveys, or back in. */
+export type ServiceSettingsChanged = Record<string, never>;
+
+/** SecurityEmailDue makes the server email a security notice. Clients can ignore it. */
+export interface SecurityEmailDue {
+  id?: number;
+}
+
+export type ServiceMessageCategory =
+  | 'CATEGORY_UNSPECIFIED'
+  /** Maintenance or product changes. Users can mute the chat. */
+  | 'SERVICE'
+  /** Changes to the terms or the operator. Users can mute the chat. */
+  | 'POLICY'
+  /** Also emailed, pushed despite mutes, and shown to suspended users. */
+  | 'SECURITY'
+  /** Like SECURITY, and also published. */
+  | 'INCIDENT'
+  /** Skips users who have opted out. */
+  | 'SURVEY'
+  /** Reaches only users with the consent `marketing`. */
+  | 'MARKETING';
+
+export type ServiceMessageState =
+  | 'STATE_UNSPECIFIED'
+  | 'SENDING'
+  /** Every recipient's copy is durably queued. Emails can take longer. */
+  | 'DONE'
+  | 'CANCELED';
+
+/** A ServiceMessage is an announcement and the progress of its delivery. All times are Unix milliseconds. */
+export interface ServiceMessage {
+  id?: number;
+  category?: ServiceMessageCategory;
+  state?: ServiceMessageState;
+  /**
+   * The message, whose first line is its title. A message to a list may be personal, so it is removed from this
+   * record when the delivery ends.
+   */
+  text?: Text;
+  dry_run?: boolean;
+  /** The number of distinct `user_ids`, or 0 for other audiences. */
+  listed?: number;
+  /** Accounts that were created later are excluded. */
+  existed_at?: number;
+  started_at?: number;
+  finished_at?: number;
+  /** An estimate of the progress, from 0 to 100. */
+  percent?: number;
+  /** The number of recipients so far. */
+  recipients?: number;
+  /** Users who were skipped because of their survey setting or missing consent. */
+  opted_out?: number;
+  /** Users who were skipped because their data is damaged. Run `kith verify`. */
+  unreadable?: number;
+  /** Recipients who also get an email. */
+  emails?: number;
+  /** Emails that the mail server has accepted. */
+  emails_sent?: number;
+  /** Emails that cannot be delivered, and are not retried. */
+  emails_failed?: number;
+}
+
+/** A SecurityNotice is a user's copy of a security or incident message. It remains if the chat is cleared. */
+export interface SecurityNotice {
+  id?: number;
+  /** The first line is the title. */
+  text?: string;
+  /** Unix milliseconds. */
+  at?: number;
+  email_pending?: boolean;
+}
+
 export type CaseKind =
   | 'KIND_UNSPECIFIED'
   | 'REPORT'
@@ -4349,6 +4551,8 @@ export interface CaseDecision {
    * receive it. Required except with DISMISS.
    */
   statement?: string;
+  /** With NOTIFY. Its recipients do not receive the statement. */
+  incident?: IncidentNotice;
   /** With SANCTION. */
   sanction?: SanctionKind;
   /** With SANCTION. Zero means until it is lifted. */
