@@ -25,12 +25,12 @@ func TestServiceMessages_SurviveKill(t *testing.T) {
 	must(t, s.run())
 	key := s.createKey(t, other, "read,users,system")
 	forEachUser(t, users, func(id string) error {
-		_, err := s.post(key, "Users.Create", object{"user_id": id}, inJSON)
+		_, err := s.post(key, "Users.Create", object{"user_id": id}, asJSON)
 		return err
 	})
 
 	began := time.Now()
-	sent, err := s.post(key, "ServiceMessages.Send", object{"category": "SECURITY", "audience": object{"everyone": true}, "title": "Notice", "text": "Read me."}, inJSON)
+	sent, err := s.post(key, "ServiceMessages.Send", object{"category": "SECURITY", "audience": object{"everyone": true}, "title": "Notice", "text": "Read me."}, asJSON)
 	must(t, err)
 	progress := object{}
 	for progress.number(t, "recipients") < uint64(users/4) {
@@ -46,7 +46,7 @@ func TestServiceMessages_SurviveKill(t *testing.T) {
 		progress = s.awaitBatch(t, key, sent, progress)
 	}
 	until(t, func() error {
-		if n := s.metric(t, "TELLS", ""); n > 0 {
+		if n := s.metric(t, "kith_tells_pending", ""); n > 0 {
 			return fmt.Errorf("%v tells are undelivered", n)
 		}
 		return nil
@@ -57,7 +57,7 @@ func TestServiceMessages_SurviveKill(t *testing.T) {
 		t.Errorf("recipients = %d, want %d", got, users)
 	}
 	forEachUser(t, users, func(id string) error {
-		list, err := s.postBytes(key, "Dialogs.List", []byte("{}"), inJSON, http.Header{"Kith-User": {id}})
+		list, err := s.postBytes(key, "Dialogs.List", []byte("{}"), asJSON, http.Header{"Kith-User": {id}})
 		if all := list.list("dialogs"); err == nil && (len(all) != 1 || fmt.Sprint(all[0].at("state", "unread")) != "1") {
 			return fmt.Errorf("dialogs = %v, want one with one unread message", all)
 		}
@@ -69,7 +69,7 @@ func TestServiceMessages_SurviveKill(t *testing.T) {
 func (s *server) awaitBatch(t *testing.T, key string, get, before object) (now object) {
 	t.Helper()
 	until(t, func() error {
-		reply, err := s.post(key, "ServiceMessages.Get", get, inJSON)
+		reply, err := s.post(key, "ServiceMessages.Get", get, asJSON)
 		now, _ = reply["message"].(map[string]any)
 		if err == nil && now["recipients"] == before["recipients"] && now["state"] == before["state"] {
 			return fmt.Errorf("the delivery is stuck at %v", now)
