@@ -56,7 +56,10 @@ test-all: ## run everything that CI runs: test, then test-slow
 	@$(MAKE) --keep-going test test-slow
 
 nightly: ## run all Go tests under the race detector, long simulations, fuzzing and the soak test
-	@$(MAKE) --keep-going race sim cluster-sim fuzz soak FOR=$(or $(FOR),1h) FUZZTIME=$(or $(FUZZTIME),5m)
+	@$(MAKE) --keep-going race sim cluster-sim fuzz soak broadcast FOR=$(or $(FOR),1h) FUZZTIME=$(or $(FUZZTIME),5m)
+
+broadcast: ## kill a server while it sends a notice to USERS=100000 users
+	cd test/clients && $(GO_TEST) -v -count 1 -timeout 1h -run TestServiceMessages_SurviveKill . -notice-users $(or $(USERS),100000)
 
 unit: ## run Go tests: PKG=./storage ONLY=TestPurge
 	$(GO_TEST) -timeout 30m -run '$(value ONLY)' $(or $(PKG),./...)

@@ -98,6 +98,7 @@ func (s *site) chapters() []chapter {
 			guide("rooms", "Host live chats for large audiences without storing messages."),
 			guide("nearby", "Find nearby users and places, detect encounters, and share live locations."),
 			guide("push", "Send push notifications to browsers and phones."),
+			guide("service-messages", "Announce changes, invite users to surveys, and notify them of security incidents."),
 			guide("search", "Search messages and users, catch up on unread chats, and set reminders."),
 			guide("assistants", "Add AI assistants to conversations, and control what they can read."),
 			guide("ai", "Call assistants from any OpenAI-compatible client."),

@@ -72,7 +72,7 @@ func (d *driver) next() *entity.Call {
 		{150, d.planRoom}, {50, d.planRestriction}, {120, d.planJoinRequests}, {80, d.planLiveLocation}, {1, d.planLiveMoves},
 		{80, d.planTribe}, {50, d.planPosts}, {40, d.planComments}, {100, d.planTribeAdmin}, {15, d.planCaseDecisions}, {150, d.planPushRegistration}, {300, d.planDiscovery},
 		{70, d.planPublicChat}, {25, d.planMeetup}, {4, d.planRSVPs},
-		{50, d.planQuestion}, {1, d.planAnswer}, {60, d.planModelRead},
+		{300, d.planServiceMessage}, {50, d.planQuestion}, {1, d.planAnswer}, {60, d.planModelRead},
 		{200, d.planEncryptedGroup}, {200, d.planMailbox}, {300, d.planChannel},
 	} {
 		if len(d.planned) == 0 && d.oneIn(scenario.once) {

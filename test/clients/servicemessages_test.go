@@ -46,7 +46,7 @@ func TestServiceMessages_SurviveKill(t *testing.T) {
 		progress = s.awaitBatch(t, key, sent, progress)
 	}
 	until(t, func() error {
-		if n := s.metric(t, "kith_tells_pending", ""); n > 0 {
+		if n := s.metric(t, "kith_host_tells_pending", ""); n > 0 {
 			return fmt.Errorf("%v tells are undelivered", n)
 		}
 		return nil

@@ -10,6 +10,7 @@ import './cluster.test.mjs';
 import './history.test.mjs';
 import './budget.test.mjs';
 import './accounts.test.mjs';
+import './service-messages.test.mjs';
 import './first-use.test.mjs';
 import './console.test.mjs';
 import './files.test.mjs';

@@ -40,6 +40,13 @@ export async function mailServer() {
   return {
     port,
     stop: () => smtp.kill(),
+    /** next waits for a complete mail to an address, and returns all unread mail. */
+    async next(to) {
+      await until(true, () => new RegExp(`^To: <${to}>[^]*END MESSAGE`, 'm').test(unread));
+      const text = unread;
+      unread = '';
+      return text;
+    },
     /** code waits for the next mail to an address. */
     async code(to) {
       const find = () => new RegExp(`^To: <${to}>[^]*?^(\\d{6}) `, 'm').exec(unread)?.[1];

@@ -1,10 +1,11 @@
 // The components that other features add to "Help and support".
 
 import type { ComponentType } from 'preact';
+import { SecurityNoticesRow } from '../service/notices.tsx';
 import type { CasePanelProps } from './types.ts';
 
 /** helpRows follow "Contact support". Each renders a HelpRow. */
-export const helpRows: ComponentType[] = [];
+export const helpRows: ComponentType[] = [SecurityNoticesRow];
 
 /** ownCasePanels follow the messages of the user's own case. A panel returns null if it does not apply. */
 export const ownCasePanels: ComponentType<CasePanelProps>[] = [];

@@ -4,7 +4,7 @@ import { useComputed, useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import type { ChatFolder } from '../api/types.gen.ts';
 import { hasEncryptedChats, loadChatScreens, Lock } from '../encryption/entry.tsx';
-import { hasPosts, isMuted, isSaved, isUnread, type Dialog, type Folder } from '../store/dialog.ts';
+import { hasPosts, isMuted, isSaved, isUnread, isService, type Dialog, type Folder } from '../store/dialog.ts';
 import { archived, chats, log, me, nameOf, person, requests } from '../store/state.ts';
 import { isMessage, type Message } from '../store/log.ts';
 import { pending } from '../store/outbox.ts';
@@ -30,7 +30,13 @@ import { typingIn } from './typing.ts';
 export const whose = (d: Dialog) => d.peer || d.info?.page_of;
 
 export const titleOf = (d: Dialog) =>
-  isSaved(d) ? t.savedMessages : whose(d) ? nameOf(person(whose(d)!)) : d.info?.name || t.unnamed;
+  isSaved(d)
+    ? t.savedMessages
+    : isService(d)
+      ? t.serviceChat
+      : whose(d)
+        ? nameOf(person(whose(d)!))
+        : d.info?.name || t.unnamed;
 
 /**
  * authorOf returns the name to show as a message's author. Without an author ID, it returns the channel's
@@ -280,6 +286,7 @@ export function Row({ dialog: d }: { dialog: Dialog }) {
             {titleOf(d)}
           </b>
           {d.peer && <UserBadge of={person(d.peer)} />}
+          {isService(d) && <UserBadge of={{ mark: 'VERIFIED' }} />}
           {quiet && (
             <>
               <Icon name="quiet" small />

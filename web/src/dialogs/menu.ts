@@ -5,7 +5,7 @@ import { canStartSecretChat, loadSecretActions } from '../encryption/entry.tsx';
 import { isSecret } from '../encryption/state.ts';
 import { canBeInFolder } from '../folders/rules.ts';
 import { loadFolderSheets } from '../folders/state.ts';
-import { isAssistant, isMuted, isSaved, isUnread, type Dialog } from '../store/dialog.ts';
+import { isAssistant, isMuted, isSaved, isUnread, isService, type Dialog } from '../store/dialog.ts';
 import { isEncrypted } from '../store/encrypted.ts';
 import { enqueue } from '../store/outbox.ts';
 import { updateDialog, chats, person } from '../store/state.ts';
@@ -155,7 +155,7 @@ export function chatMenu(event: Event, d: Dialog) {
     },
     !['PAGE', 'TRIBE', 'THREAD', 'ROOM'].includes(d.info?.type ?? '') &&
       d.side !== 'ASKED' && { icon: 'minus', name: t.clear, act: clear(false) },
-    (Boolean(d.peer) || isSaved(d)) && {
+    (Boolean(d.peer) || isSaved(d) || isService(d)) && {
       icon: 'bin',
       name: secret ? t.endSecretChat : t.deleteChat,
       bad: true,

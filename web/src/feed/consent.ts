@@ -10,7 +10,7 @@ const version = 1;
  * consentSetting returns the state and setter for a consent switch. `on` is undefined until the consents
  * have loaded.
  */
-export function consentSetting(purpose: 'listed_page' | 'recommendations' | 'browsing_recommendations') {
+export function consentSetting(purpose: 'listed_page' | 'recommendations' | 'browsing_recommendations' | 'marketing') {
   const known = consents.value.find((c) => c.purpose === purpose);
   const set = (on: boolean) =>
     void (

@@ -1,7 +1,16 @@
 // Pure functions for chat folders. See FolderRules in folders.proto for the rules.
 
 import type { FolderRules } from '../api/types.gen.ts';
-import { folderOf, hasPosts, isAssistant, isMuted, isSaved, isUnread, type Dialog } from '../store/dialog.ts';
+import {
+  folderOf,
+  hasPosts,
+  isAssistant,
+  isMuted,
+  isSaved,
+  isUnread,
+  isService,
+  type Dialog,
+} from '../store/dialog.ts';
 
 export type ChatType = NonNullable<FolderRules['chat_types']>[number];
 type IsContact = (user: string) => boolean;
@@ -24,6 +33,6 @@ export function matches(rules: FolderRules, d: Dialog, isContact: IsContact): bo
 function typeOf(d: Dialog, isContact: IsContact): ChatType {
   if (isAssistant(d.peer)) return 'ASSISTANTS';
   if (d.peer) return isContact(d.peer) ? 'CONTACTS' : 'NON_CONTACTS';
-  if (isSaved(d)) return 'CONTACTS';
+  if (isSaved(d) || isService(d)) return 'CONTACTS';
   return hasPosts(d) ? 'CHANNELS' : 'GROUPS';
 }

@@ -12,7 +12,7 @@ import { FollowerSettings } from '../people/followers.tsx';
 import { PersonActions } from '../people/actions.tsx';
 import { MuteSettings } from '../push/mute.tsx';
 import { toChat } from '../route.ts';
-import { isSaved, type Dialog } from '../store/dialog.ts';
+import { isSaved, isService, type Dialog } from '../store/dialog.ts';
 import { me, person } from '../store/state.ts';
 import { trackConversation } from '../store/sync.ts';
 import { t } from '../i18n/all.ts';
@@ -40,6 +40,8 @@ export function Details({ dialog: d }: { dialog: Dialog }) {
         <div class="page about" key={conversation}>
           {d.peer ? (
             <Person dialog={d} peer={d.peer} />
+          ) : isService(d) ? (
+            <Lazy load={() => import('../service/chat.tsx')} what="ServiceDetails" props={{ dialog: d }} />
           ) : isSaved(d) ? (
             <Saved dialog={d} />
           ) : d.info?.page_of ? (

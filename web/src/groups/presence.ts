@@ -5,7 +5,7 @@ import { useEffect } from 'preact/hooks';
 import { call, connected } from '../api/socket.ts';
 import { titleOf } from '../dialogs/list.tsx';
 import { subscribePresence } from '../profiles/presence.ts';
-import { isSaved, type Dialog } from '../store/dialog.ts';
+import { isSaved, isService, type Dialog } from '../store/dialog.ts';
 import { perConversation } from '../store/per-conversation.ts';
 import { dialog, me, person } from '../store/state.ts';
 import { onEvent } from '../store/sync.ts';
@@ -36,7 +36,7 @@ async function lookAround({ conversation_id = 0, info }: Dialog) {
 /** memberCountLabel returns a label such as "12 members, 3 online". */
 export function memberCountLabel(d: Dialog): string {
   const members = d.info?.members ?? 0;
-  if (isSaved(d)) return '';
+  if (isSaved(d) || isService(d)) return '';
   if (d.info?.type === 'CHANNEL') return t.subscribers(members);
   if (d.info?.page_of)
     return t.followers(d.info.role === 'OWNER' ? members - 1 : (person(d.info.page_of).followers ?? 0));

@@ -42,6 +42,7 @@ export const en = {
   kinds: { all: 'All', unread: 'Unread', people: 'People', groups: 'Groups', channels: 'Channels' },
   folders: 'Folders',
   addToFolder: 'Add to folder',
+  serviceChat: 'Service Notifications',
   savedMessages: 'Saved Messages',
   saveMessage: 'Save',
   marks: { ASSISTANT: 'assistant', VERIFIED: 'verified', STAFF: 'staff', SCAM: 'scam', FAKE: 'fake' },

@@ -41,6 +41,7 @@ export const ru: Text = {
   kinds: { all: 'Все', unread: 'Новые', people: 'Люди', groups: 'Группы', channels: 'Каналы' },
   folders: 'Папки',
   addToFolder: 'Добавить в папку',
+  serviceChat: 'Служебные уведомления',
   savedMessages: 'Избранное',
   saveMessage: 'В избранное',
   marks: {

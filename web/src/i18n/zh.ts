@@ -41,6 +41,7 @@ export const zh: Text = {
   kinds: { all: '全部', unread: '未读', people: '联系人', groups: '群组', channels: '频道' },
   folders: '文件夹',
   addToFolder: '添加到文件夹',
+  serviceChat: '服务通知',
   savedMessages: '收藏夹',
   saveMessage: '收藏',
   marks: { ASSISTANT: '助手', VERIFIED: '已认证', STAFF: '工作人员', SCAM: '诈骗', FAKE: '假冒' },

@@ -1,6 +1,6 @@
 // The message context menu and its permission checks.
 
-import { isSaved, moderates, rank, type Dialog } from '../store/dialog.ts';
+import { isSaved, moderates, rank, isService, type Dialog } from '../store/dialog.ts';
 import { isEncrypted } from '../store/encrypted.ts';
 import type { Message } from '../store/log.ts';
 import { without } from '../store/log.ts';
@@ -155,6 +155,7 @@ export function messageMenu(event: Event, d: Dialog, message: Message) {
     const allowed = items.filter((i) => i && (i.icon === 'copy' || i.icon === 'people'));
     return allowed.length ? openMenu(event, t.messageMenu, allowed) : undefined;
   }
+  if (isService(d)) return openMenu(event, t.messageMenu, items);
   openMenu(
     event,
     t.messageMenu,

@@ -3,7 +3,7 @@
 import { connected as online } from '../api/socket.ts';
 import type { LocalMessage } from '../encryption/engine/api.ts';
 import { loadChatScreens } from '../encryption/entry.tsx';
-import { hasPosts, type Dialog } from '../store/dialog.ts';
+import { hasPosts, isService, type Dialog } from '../store/dialog.ts';
 import type { Message } from '../store/log.ts';
 import { find } from '../store/log.ts';
 import { resend, discard, pending, uploading, type OutboxItem } from '../store/outbox.ts';
@@ -93,7 +93,7 @@ export function Bubble({ dialog: d, message, named, read }: BubbleProps) {
           <UserBadge of={person(message.by)} />
         </button>
       )}
-      {(body.system || (named && !message.by && !hasPosts(d))) && (
+      {!isService(d) && (body.system || (named && !message.by && !hasPosts(d))) && (
         <span class="from" aria-hidden="true">
           {by}
         </span>

@@ -4,7 +4,7 @@ import { useEffect } from 'preact/hooks';
 import { connected } from '../api/socket.ts';
 import { loadChatScreens, Lock } from '../encryption/entry.tsx';
 import { chatStates, deviceState, isSecret } from '../encryption/state.ts';
-import type { Dialog } from '../store/dialog.ts';
+import { isService, type Dialog } from '../store/dialog.ts';
 import { isEncrypted } from '../store/encrypted.ts';
 import { nameOf, person } from '../store/state.ts';
 import { titleOf } from '../dialogs/list.tsx';
@@ -55,6 +55,7 @@ export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number 
                 {title}
               </span>
               {d.peer && <UserBadge of={person(d.peer)} />}
+              {isService(d) && <UserBadge of={{ mark: 'VERIFIED' }} />}
             </h1>
             <p class="small soft cut">{about(d)}</p>
           </span>
@@ -119,6 +120,8 @@ export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number 
         <p class="closed small soft">{t.deletedAccount}</p>
       ) : may(d, 'send') ? (
         <Composer key={conversation} dialog={d} />
+      ) : isService(d) ? (
+        <Lazy load={() => import('../service/chat.tsx')} what="ServiceFooter" props={{ dialog: d }} quiet />
       ) : d.info?.custom_rights ? (
         <Lazy load={() => import('../groups/restriction.tsx')} what="RestrictionNotice" props={{ dialog: d }} quiet />
       ) : (

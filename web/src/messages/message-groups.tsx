@@ -5,7 +5,7 @@ import type { ComponentChildren } from 'preact';
 import { useMemo, useRef } from 'preact/hooks';
 import type { GroupActivity } from '../api/types.gen.ts';
 import { loadChatScreens } from '../encryption/entry.tsx';
-import { hasPosts, type Dialog } from '../store/dialog.ts';
+import { hasPosts, isService, type Dialog } from '../store/dialog.ts';
 import { isEncrypted } from '../store/encrypted.ts';
 import type { Message } from '../store/log.ts';
 import type { OutboxItem } from '../store/outbox.ts';
@@ -104,7 +104,15 @@ export function MessageGroups({ dialog, rows, activity = [], unsent, fresh }: Pr
     const last = end === rows.length && mine && !changes.length ? unsent : [];
     out.push(
       <li
-        class={mine ? 'turn mine' : first.body.system ? 'turn alone system' : signed(first) ? 'turn' : 'turn alone'}
+        class={
+          mine
+            ? 'turn mine'
+            : first.body.system && !isService(d)
+              ? 'turn alone system'
+              : signed(first)
+                ? 'turn'
+                : 'turn alone'
+        }
         key={keyOf(turn)}
       >
         {!mine && signed(first) && <AuthorAvatar id={first.by ?? ''} />}

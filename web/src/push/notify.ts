@@ -53,7 +53,7 @@ async function pushed({ registration }: ServiceWorkerGlobalScope, push: PushPayl
 
 /** routeOf returns the route to open when a notification is clicked. */
 function routeOf({ conversation_id, seq, post, tag, user_id }: PushPayload) {
-  if (tag === 'i' || tag === 'm') return '#/'; // A secret chat's push does not say which chat it is for.
+  if (tag === 's:notice' || tag === 'i' || tag === 'm') return '#/'; // A secret chat's push does not say which chat it is for.
   if (tag.startsWith('p:'))
     return user_id && tag !== 'p:follow-request' ? `#/people/${encodeURIComponent(user_id)}` : '#/people-activity';
   if (tag === 's:sign-in') return '#/settings/devices';

@@ -1,6 +1,7 @@
 // The notification settings page, with a switch for this browser and account-wide preferences.
 
 import { batch, useSignal } from '@preact/signals';
+import { ServiceSwitches } from '../service/switches.tsx';
 import { connected, ApiError } from '../api/socket.ts';
 import type { ConversationType, PersonNoticeKind, PushSettings, PushSettingsPreview } from '../api/types.gen.ts';
 import { Icon, Logo } from '../ui/icons.tsx';
@@ -46,6 +47,10 @@ export function Notifications() {
           <Types settings={settings} />
           <h2>{t.people}</h2>
           <PeopleSwitches settings={settings} />
+          <h2>{t.serviceChat}</h2>
+          <Rows>
+            <ServiceSwitches />
+          </Rows>
           <h2>{strings.whatIsShown}</h2>
           <Rows>
             {(Object.keys(strings.previews) as PushSettingsPreview[]).map((preview) => (

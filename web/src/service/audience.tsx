@@ -41,10 +41,17 @@ export function AudienceFields({ audience, set, children }: AudienceProps) {
           set={(k) => (k === 'listed' ? setList(typed.value) : set({ everyone: k === 'everyone' }))}
         />
       </ul>
-      {kind === 'listed' && <TextArea label={strings.userIds} value={typed.value} set={setList} maxLength={maxListLength} required />}
+      {kind === 'listed' && (
+        <TextArea label={strings.userIds} value={typed.value} set={setList} maxLength={maxListLength} required />
+      )}
       {kind === 'existed' && (
         <label class="field">
-          <input type="datetime-local" required aria-label={strings.dateAndTime} onInput={(e) => set({ existed_at: Date.parse(e.currentTarget.value) || 0 })} />
+          <input
+            type="datetime-local"
+            required
+            aria-label={strings.dateAndTime}
+            onInput={(e) => set({ existed_at: Date.parse(e.currentTarget.value) || 0 })}
+          />
         </label>
       )}
     </>
@@ -66,7 +73,12 @@ export function useDryRun() {
   const busy = useSignal(false);
   const error = useSignal('');
   const mounted = useRef(true);
-  useEffect(() => () => { mounted.current = false; }, []);
+  useEffect(
+    () => () => {
+      mounted.current = false;
+    },
+    [],
+  );
   async function count(category: ServiceMessageCategory, audience: ServiceAudience) {
     busy.value = true;
     error.value = '';

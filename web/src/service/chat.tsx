@@ -10,7 +10,9 @@ import { ServiceSwitches } from './switches.tsx';
 
 export const ServiceFooter = ({ dialog }: { dialog: Dialog }) => (
   <p class="closed">
-    <a class="button little" href={toChat(dialog.conversation_id!, 'details')}>{strings.choose}</a>
+    <a class="button little" href={toChat(dialog.conversation_id!, 'details')}>
+      {strings.choose}
+    </a>
   </p>
 );
 

@@ -25,9 +25,19 @@ export function NewIncident() {
   return (
     <form class="form service-form" aria-label={strings.newIncident} onSubmit={submit}>
       <p class="soft">{strings.incidentHint}</p>
-      <TextArea label={strings.incidentNote} value={text.value} set={(value) => { text.value = value; }} rows={6} required />
+      <TextArea
+        label={strings.incidentNote}
+        value={text.value}
+        set={(value) => {
+          text.value = value;
+        }}
+        rows={6}
+        required
+      />
       {error}
-      <button class="button main" disabled={busy}>{strings.openIncident}</button>
+      <button class="button main" disabled={busy}>
+        {strings.openIncident}
+      </button>
     </form>
   );
 }
@@ -45,10 +55,23 @@ function NoticeFields({ decision: { incident = {} }, set }: OutcomeFieldsProps) 
     <div class="form service-form">
       <p class="small soft">{strings.publicHint}</p>
       {sections.map((key) => (
-        <TextArea key={key} label={strings.sections[key]} value={incident[key]} set={(text) => change({ [key]: text })} rows={2} maxLength={maxSectionLength} required />
+        <TextArea
+          key={key}
+          label={strings.sections[key]}
+          value={incident[key]}
+          set={(text) => change({ [key]: text })}
+          rows={2}
+          maxLength={maxSectionLength}
+          required
+        />
       ))}
       <AudienceFields audience={incident.audience!} set={(audience) => change({ audience })}>
-        <Select name={strings.language} now={incident.language!} among={Object.entries(languages)} set={(code) => change({ language: code })} />
+        <Select
+          name={strings.language}
+          now={incident.language!}
+          among={Object.entries(languages)}
+          set={(code) => change({ language: code })}
+        />
       </AudienceFields>
       <RecipientCount key={JSON.stringify(incident.audience)} audience={incident.audience!} />
     </div>
@@ -59,7 +82,9 @@ function NoticeDetails({ decision: { incident } }: OutcomeDetailsProps) {
   if (!incident) return null;
   return (
     <dl class="service-item">
-      {sections.map((key) => <Detail key={key} name={strings.sections[key]} text={incident[key]} />)}
+      {sections.map((key) => (
+        <Detail key={key} name={strings.sections[key]} text={incident[key]} />
+      ))}
       <Detail name={strings.audience} text={describeAudience(incident.audience!)} />
     </dl>
   );
@@ -67,8 +92,12 @@ function NoticeDetails({ decision: { incident } }: OutcomeDetailsProps) {
 
 const Detail = ({ name, text }: { name: string; text?: string }) => (
   <div>
-    <dt><b>{name}</b></dt>
-    <dd class="service-text" dir="auto">{text}</dd>
+    <dt>
+      <b>{name}</b>
+    </dt>
+    <dd class="service-text" dir="auto">
+      {text}
+    </dd>
   </div>
 );
 
@@ -81,8 +110,12 @@ function RecipientCount({ audience }: { audience: ServiceAudience }) {
   }
   return (
     <div class="service-count">
-      <button type="button" class="button little" disabled={busy} onClick={onClick}>{busy ? strings.counting : strings.count}</button>
-      <span class="small" role="status">{result.value}</span>
+      <button type="button" class="button little" disabled={busy} onClick={onClick}>
+        {busy ? strings.counting : strings.count}
+      </button>
+      <span class="small" role="status">
+        {result.value}
+      </span>
       {error}
     </div>
   );

@@ -48,12 +48,24 @@ export function ServiceMessages() {
       <h2>{strings.history}</h2>
       <FormError text={error.value} />
       {messages.length > 0 ? (
-        <Rows>{messages.map((m) => <Delivery key={m.id} message={m} />)}</Rows>
+        <Rows>
+          {messages.map((m) => (
+            <Delivery key={m.id} message={m} />
+          ))}
+        </Rows>
       ) : (
         page.value && !older && <p class="soft">{strings.noMessages}</p>
       )}
-      {older && <button class="button below" onClick={() => load(older)}>{strings.older}</button>}
-      {cursor.value && <button class="button below" onClick={() => load('')}>{strings.newest}</button>}
+      {older && (
+        <button class="button below" onClick={() => load(older)}>
+          {strings.older}
+        </button>
+      )}
+      {cursor.value && (
+        <button class="button below" onClick={() => load('')}>
+          {strings.newest}
+        </button>
+      )}
     </>
   );
 }
@@ -76,7 +88,15 @@ function Compose({ categories, onSent }: { categories: ServiceMessageCategory[];
     event.preventDefault();
     const reviewed = draft.value;
     const counts = await dryRun.count(reviewed.category!, reviewed.audience!);
-    if (counts) confirm(reviewed.title!, `${strings.confirmSend} ${describeCounts(counts)}`, strings.send, () => void send(reviewed), undefined, 'main');
+    if (counts)
+      confirm(
+        reviewed.title!,
+        `${strings.confirmSend} ${describeCounts(counts)}`,
+        strings.send,
+        () => void send(reviewed),
+        undefined,
+        'main',
+      );
   }
   return (
     <>
@@ -92,12 +112,29 @@ function Compose({ categories, onSent }: { categories: ServiceMessageCategory[];
           />
         </AudienceFields>
         <label class="field">
-          <input required dir="auto" maxLength={maxTitleLength} placeholder={strings.title} aria-label={strings.title} value={draft.value.title} onInput={(e) => set({ title: e.currentTarget.value })} />
+          <input
+            required
+            dir="auto"
+            maxLength={maxTitleLength}
+            placeholder={strings.title}
+            aria-label={strings.title}
+            value={draft.value.title}
+            onInput={(e) => set({ title: e.currentTarget.value })}
+          />
         </label>
-        <TextArea label={strings.text} value={draft.value.text} set={(text) => set({ text })} rows={5} maxLength={maxTextLength} required />
+        <TextArea
+          label={strings.text}
+          value={draft.value.text}
+          set={(text) => set({ text })}
+          rows={5}
+          maxLength={maxTextLength}
+          required
+        />
         {dryRun.error}
         {error}
-        <button class="button main" disabled={busy || dryRun.busy}>{dryRun.busy ? strings.counting : strings.review}</button>
+        <button class="button main" disabled={busy || dryRun.busy}>
+          {dryRun.busy ? strings.counting : strings.review}
+        </button>
       </form>
     </>
   );
@@ -112,19 +149,27 @@ function Delivery({ message: m }: { message: ServiceMessage }) {
       <div class="grow service-item">
         {title ? (
           <details>
-            <summary><b dir="auto">{title}</b></summary>
-            <p class="service-text" dir="auto">{lines.join('\n').trim()}</p>
+            <summary>
+              <b dir="auto">{title}</b>
+            </summary>
+            <p class="service-text" dir="auto">
+              {lines.join('\n').trim()}
+            </p>
           </details>
         ) : (
           <b>{strings.listed}</b>
         )}
-        <span class="small soft">{[strings.categories[m.category!], formatDateTime(m.started_at!), strings.states[m.state!]].join(' · ')}</span>
+        <span class="small soft">
+          {[strings.categories[m.category!], formatDateTime(m.started_at!), strings.states[m.state!]].join(' · ')}
+        </span>
         {sending && <progress max={100} value={m.percent ?? 0} aria-label={strings.states.SENDING} />}
         <span class="small">{describeCounts(m)}</span>
         {error}
       </div>
       {sending && isAdmin() && m.category !== 'INCIDENT' && (
-        <button class="button little" disabled={busy} onClick={() => run('ServiceMessages.Cancel', { id: m.id })}>{strings.stop}</button>
+        <button class="button little" disabled={busy} onClick={() => run('ServiceMessages.Cancel', { id: m.id })}>
+          {strings.stop}
+        </button>
       )}
     </li>
   );

@@ -35,7 +35,9 @@ const show = (notices: SecurityNotice[]) =>
           <li key={id}>
             <div class="service-item">
               <span class="small soft">{formatDateTime(at!)}</span>
-              <p class="service-text" dir="auto">{text}</p>
+              <p class="service-text" dir="auto">
+                {text}
+              </p>
             </div>
           </li>
         ))}

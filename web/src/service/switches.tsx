@@ -14,7 +14,8 @@ const surveys = userResource<boolean | undefined>({
   ask: async (call) => !(await call('ServiceMessages.GetSettings', {})).surveys_off,
 });
 
-const setSurveys = (on: boolean) => void surveys.does('ServiceMessages.SetSettings', { surveys_off: !on }).catch(() => {}); // The outbox reports the error.
+const setSurveys = (on: boolean) =>
+  void surveys.does('ServiceMessages.SetSettings', { surveys_off: !on }).catch(() => {}); // The outbox reports the error.
 
 export function ServiceSwitches() {
   const marketing = consentSetting('marketing');

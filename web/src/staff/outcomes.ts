@@ -1,6 +1,7 @@
 // The decision form of each outcome. The server decides which outcomes a case offers.
 
 import type { ComponentType } from 'preact';
+import { notifyForm } from '../service/incidents.tsx';
 import type { Case, CaseDecision, CaseDecisionOutcome } from '../api/types.gen.ts';
 import type { OutcomeDetailsProps, OutcomeFieldsProps } from '../cases/types.ts';
 
@@ -33,5 +34,5 @@ export const outcomes: Partial<Record<CaseDecisionOutcome, OutcomeForm>> = {
   HOLD: { key: 'h' },
   DISCLOSE: { key: 'i', destructive: true },
 
-  NOTIFY: { key: 'b' },
+  NOTIFY: { key: 'b', ...notifyForm },
 };

@@ -1,6 +1,9 @@
 // The pages of the staff area other than the queues.
 
 import type { ComponentType } from 'preact';
+import { NewIncident } from '../service/incidents.tsx';
+import { ServiceMessages } from '../service/messages.tsx';
+import { strings as service } from '../service/strings.ts';
 import type { StaffMemberRole } from '../api/types.gen.ts';
 import type { IconName } from '../ui/icons.tsx';
 
@@ -13,4 +16,12 @@ export interface Section {
 }
 
 /** sections are in menu order. A section's URL is #/staff/KEY. */
-export const sections: Record<string, Section> = {};
+export const sections: Record<string, Section> = {
+  messages: {
+    icon: 'megaphone',
+    roles: ['ADMIN', 'PRIVACY'],
+    title: () => service.serviceMessages,
+    Page: ServiceMessages,
+  },
+  incident: { icon: 'warn', roles: ['PRIVACY'], title: () => service.newIncident, Page: NewIncident },
+};

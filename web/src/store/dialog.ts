@@ -113,6 +113,9 @@ export function compareDialogs(a: Dialog, b: Dialog): number {
 /** isSaved reports whether a dialog is the user's saved messages. */
 export const isSaved = (dialog?: Dialog) => dialog?.info?.type === 'SAVED';
 
+/** isService reports whether a dialog is the operator's verified, read-only chat. */
+export const isService = (dialog?: Dialog) => dialog?.info?.type === 'SERVICE';
+
 export const isUnread = (dialog: Dialog) => Boolean(dialog.state?.unread || dialog.settings?.unread_mark);
 
 /** hasPosts reports whether a dialog is a broadcast: a channel or a user's page. */

@@ -4,7 +4,7 @@
 import { useSignal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
 import { connected } from '../api/socket.ts';
-import { isAssistant, isSaved, type Dialog } from '../store/dialog.ts';
+import { isAssistant, isSaved, isService, type Dialog } from '../store/dialog.ts';
 import { nameOf, person } from '../store/state.ts';
 import { Icon } from './icons.tsx';
 import { Lazy } from './lazy.tsx';
@@ -97,10 +97,10 @@ export function PersonAvatar({ id, size, presence }: { id: string; size?: number
 }
 
 export function ChatAvatar({ dialog, size }: { dialog: Dialog; size?: number }) {
-  if (isSaved(dialog))
+  if (isSaved(dialog) || isService(dialog))
     return (
       <span class="face saved" style={size ? { '--d': `${size}px` } : undefined} aria-hidden="true">
-        <Icon name="bookmark" />
+        <Icon name={isSaved(dialog) ? 'bookmark' : 'megaphone'} />
       </span>
     );
   const person = dialog.peer || dialog.info?.page_of;

@@ -55,6 +55,7 @@ export const en = {
       says: 'Your child can choose to send questions and shared data to an AI model.',
     },
     contacts: { name: 'Phone contacts', says: 'Your child can choose to upload contacts to find people they know.' },
+    marketing: { name: 'News and offers', says: 'Your child can choose to get marketing messages from the operator.' },
     push: {
       name: 'Notifications',
       says: 'Your child can choose to get notifications through the device maker’s push service.',
@@ -109,6 +110,7 @@ export const en = {
       name: 'Area in Nearby',
       says: 'Shows your area to people nearby for as long as you choose. Turning this off hides you immediately.',
     },
+    marketing: { name: 'News and offers', says: 'Marketing messages from the operator, in the app only.' },
     push: {
       name: 'Notifications',
       says: 'Uses your device maker’s push service. Turning this off stops notifications on all your devices.',

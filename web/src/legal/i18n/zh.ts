@@ -52,6 +52,7 @@ export const zh: Strings = {
   wardPurposes: {
     assistants: { name: '助手', says: '孩子可选择将问题和授权的内容发送给 AI 模型。' },
     contacts: { name: '手机通讯录', says: '孩子可选择上传通讯录来查找认识的人。' },
+    marketing: { name: '资讯和优惠', says: '孩子可选择接收运营方的营销消息。' },
     push: { name: '通知', says: '孩子可选择通过设备厂商的推送服务接收通知。' },
     translation: { name: '翻译', says: '孩子可选择将消息发送给翻译服务。' },
     transcription: { name: '语音转文字', says: '孩子可选择将语音消息和视频的声音发送给转写服务。' },
@@ -91,6 +92,7 @@ export const zh: Strings = {
       says: '在你选择的时长内，向聊天中的人显示你的位置。关闭后，你的所有实时位置会立即结束。',
     },
     nearby: { name: '向附近的人显示区域', says: '在你选择的时长内，向附近的人显示你所在的区域。关闭后你会立即隐藏。' },
+    marketing: { name: '资讯和优惠', says: '运营方的营销消息，仅在应用内发送。' },
     push: { name: '通知', says: '通过设备厂商的推送服务发送。关闭后，所有设备都不再接收通知。' },
     translation: { name: '翻译', says: '将所选消息发送给翻译服务，不附带你的身份信息。' },
     transcription: { name: '语音转文字', says: '将所选语音和视频的声音发送给转写服务，不附带你的身份信息。' },
