@@ -20,4 +20,10 @@ func (d *driver) planServiceMessage() {
 	} else {
 		d.planOwn(key, &pb.SendServiceMessageRequest{Category: pb.ServiceMessage_SURVEY, Audience: audience, Title: "Survey", Text: "Why?"})
 	}
+	d.pause()
+	d.planOwn(key, &pb.GetServiceMessageRequest{Id: 1})
+	d.planOwn(key, &pb.ListServiceMessagesRequest{})
+	if d.oneIn(2) {
+		d.planOwn(key, &pb.CancelServiceMessageRequest{Id: 1})
+	}
 }

@@ -121,7 +121,7 @@ export interface Methods {
   /**
    * Declare sets the caller's age band from their birth date. If the caller is too young, the call
    * succeeds and returns `refused_until`. Once the band is set, a date in a different band fails with
-   * `birth_date_already_set`; only Correct or a token's `birthdate` claim can change it.
+   * `birth_date_already_set`; only staff, Correct or a token's `birthdate` claim can change it.
    */
   'Ages.Declare': [DeclareAgeRequest, DeclareAgeResponse];
   /**
@@ -130,31 +130,23 @@ export interface Methods {
    */
   'Ages.Get': [GetAgeRequest, GetAgeResponse];
   /**
-   * Report reports a user as too young for this server. The reported user never learns who reported them,
-   * and the caller is not told the outcome. Reporting the same user again replaces the earlier report.
-   * After 20 users within `age_report_ttl`, it fails with `too_many_age_reports`.
+   * Report reports a user's age as false, like Reports.Send with the reason FALSE_AGE. After 20 calls in a
+   * day, it fails with `too_many_age_reports`.
    */
   'Ages.Report': [ReportAgeRequest, ReportAgeResponse];
   /**
-   * ListReported returns a page of the users who were reported as underage and are awaiting review. It
-   * requires a server key.
+   * Review returns the age band of the user that an open case is about. The caller must be a moderator or
+   * privacy staff, and must have claimed the case.
    */
-  'Ages.ListReported': [ListAgeReportedRequest, ListAgeReportedResponse];
-  /** Reports returns a user's age band and the pending reports about their age. It requires a server key. */
-  'Ages.Reports': [AgeReportsRequest, AgeReportsResponse];
+  'Ages.Review': [ReviewAgeRequest, ReviewAgeResponse];
   /**
-   * Correct sets a user's age from a verified birth date and deletes the reports about them. It requires a
-   * server key. Afterward, the `birthdate` claim in the user's tokens is ignored.
+   * Correct sets a user's age from a verified birth date. It requires a server key. Afterward, the
+   * `birthdate` claim in the user's tokens is ignored.
    *
    * If the user is too young, the call fails with `underage_erase_required` unless `erase` is set. With
    * `erase`, the account is deleted immediately and permanently.
    */
   'Ages.Correct': [CorrectAgeRequest, CorrectAgeResponse];
-  /**
-   * Dismiss confirms a user's declared age, deletes the reports about it and unfreezes the account. Later
-   * reports cannot freeze the account. It requires a server key.
-   */
-  'Ages.Dismiss': [DismissAgeReportsRequest, DismissAgeReportsResponse];
   /** Create publishes an empty album. It requires the SEND and ADD_TO_ALBUMS rights. */
   'Albums.Create': [CreateAlbumRequest, CreateAlbumResponse];
   /**
@@ -262,6 +254,30 @@ export interface Methods {
    */
   'Assistants.Audit': [AuditUsageRequest, ListUsageResponse];
   /**
+   * Send starts a delivery in the background, and returns its ID. Poll Get for its progress. Incident notices
+   * need a second approver, so they are sent with Cases.Decide instead.
+   */
+  'ServiceMessages.Send': [SendServiceMessageRequest, SendServiceMessageResponse];
+  /** Get returns a service message or a dry run, with its progress. */
+  'ServiceMessages.Get': [GetServiceMessageRequest, GetServiceMessageResponse];
+  /** List returns service messages, newest first. It omits dry runs, so a page can be short. */
+  'ServiceMessages.List': [ListServiceMessagesRequest, ListServiceMessagesResponse];
+  /** Cancel stops a delivery. Users who already have the message keep it. An incident notice cannot be canceled. */
+  'ServiceMessages.Cancel': [CancelServiceMessageRequest, CancelServiceMessageResponse];
+  /** GetSettings returns the caller's survey setting. Marketing depends on the consent `marketing` instead. */
+  'ServiceMessages.GetSettings': [GetServiceSettingsRequest, GetServiceSettingsResponse];
+  /** SetSettings opts the caller out of surveys, or back in. */
+  'ServiceMessages.SetSettings': [SetServiceSettingsRequest, SetServiceSettingsResponse];
+  /**
+   * SecurityNotices returns the caller's latest security and incident notices, newest first. Unlike the chat,
+   * it is available to suspended users.
+   */
+  'ServiceMessages.SecurityNotices': [SecurityNoticesRequest, SecurityNoticesResponse];
+  /** Grant replaces a user's roles. */
+  'Staff.Grant': [GrantStaffRolesRequest, GrantStaffRolesResponse];
+  /** Roles returns the roles that the caller can use. */
+  'Staff.Roles': [StaffRolesRequest, StaffRolesResponse];
+  /**
    * Create creates a user, even if sign-up is closed. If the user already exists, it changes nothing and
    * returns `created` as false.
    */
@@ -273,10 +289,10 @@ export interface Methods {
   'Users.Get': [GetUserRequest, GetUserResponse];
   /**
    * Suspend disconnects a user and blocks their access until Reinstate is called. A suspended user can
-   * still export their data and delete their account.
+   * still appeal, contact support, export their data and delete their account.
    */
   'Users.Suspend': [SuspendUserRequest, SuspendUserResponse];
-  /** Reinstate lifts a user's suspension. It does nothing if the user is not suspended. */
+  /** Reinstate lifts all of a user's suspensions. It does nothing if the user is not suspended. */
   'Users.Reinstate': [ReinstateUserRequest, ReinstateUserResponse];
   /**
    * Token issues an access token for a user, in stored tenants and in tenants with `accounts = "kith"`.
@@ -303,30 +319,6 @@ export interface Methods {
   'Browsing.Pause': [PauseBrowsingRequest, PauseBrowsingResponse];
   /** Delete removes one entry from the caller's history, or clears the history. */
   'Browsing.Delete': [DeleteBrowsedRequest, DeleteBrowsedResponse];
-  /** Grant replaces a user's roles. */
-  'Staff.Grant': [GrantStaffRolesRequest, GrantStaffRolesResponse];
-  /** Roles returns the roles that the caller can use. */
-  'Staff.Roles': [StaffRolesRequest, StaffRolesResponse];
-  /**
-   * Send starts a delivery in the background, and returns its ID. Poll Get for its progress. Incident notices
-   * need a second approver, so they are sent with Cases.Decide instead.
-   */
-  'ServiceMessages.Send': [SendServiceMessageRequest, SendServiceMessageResponse];
-  /** Get returns a service message or a dry run, with its progress. */
-  'ServiceMessages.Get': [GetServiceMessageRequest, GetServiceMessageResponse];
-  /** List returns service messages, newest first. It omits dry runs, so a page can be short. */
-  'ServiceMessages.List': [ListServiceMessagesRequest, ListServiceMessagesResponse];
-  /** Cancel stops a delivery. Users who already have the message keep it. An incident notice cannot be canceled. */
-  'ServiceMessages.Cancel': [CancelServiceMessageRequest, CancelServiceMessageResponse];
-  /** GetSettings returns the caller's survey setting. Marketing depends on the consent `marketing` instead. */
-  'ServiceMessages.GetSettings': [GetServiceSettingsRequest, GetServiceSettingsResponse];
-  /** SetSettings opts the caller out of surveys, or back in. */
-  'ServiceMessages.SetSettings': [SetServiceSettingsRequest, SetServiceSettingsResponse];
-  /**
-   * SecurityNotices returns the caller's latest security and incident notices, newest first. Unlike the chat,
-   * it is available to suspended users.
-   */
-  'ServiceMessages.SecurityNotices': [SecurityNoticesRequest, SecurityNoticesResponse];
   /**
    * Open opens a support or rights request for the caller. Privacy staff can also open a rights request for
    * another user, a legal case or an incident. To report abuse, use Reports.Send.
@@ -634,7 +626,7 @@ export interface Methods {
    *
    * An RSVP is deleted if the user or the organizer blocks the other, or if the user loses access to the
    * post. A minor can attend a meetup that has an address only if the organizer is a moderator or someone
-   * they know, and has not posed as a minor to them.
+   * they know.
    */
   'Meetups.Answer': [AnswerMeetupRequest, AnswerMeetupResponse];
   /**
@@ -1535,6 +1527,14 @@ export interface Methods {
   'Reminders.Cancel': [CancelReminderRequest, CancelReminderResponse];
   /** List returns all of the caller's reminders, earliest first. Due reminders are kept for `reminder_ttl`. */
   'Reminders.List': [ListRemindersRequest, ListRemindersResponse];
+  /**
+   * Send reports a message, post, comment, album item, conversation or user that the caller can see, and copies
+   * it as evidence. The case then appears in Cases.Mine. The reported user and a tribe's moderators are not
+   * told who sent the report.
+   *
+   * A user counts once per case, and can send `max_reports_per_day` reports (`daily_report_limit_reached`).
+   */
+  'Reports.Send': [SendReportRequest, SendReportResponse];
   /** Create creates a room owned by the caller. Any user may call it. */
   'Rooms.Create': [CreateRoomRequest, CreateRoomResponse];
   /**
@@ -1593,6 +1593,23 @@ export interface Methods {
    * call it.
    */
   'Rooms.Attributes': [RoomAttributesRequest, RoomAttributesResponse];
+  /**
+   * List returns the caller's sanctions: active ones first, then newest first. It never identifies a
+   * reporter or a reviewer.
+   */
+  'Sanctions.List': [ListSanctionsRequest, ListSanctionsResponse];
+  /**
+   * Appeal asks another reviewer to lift one of the caller's sanctions. It opens a case whose ID is the
+   * sanction's ID. A sanction can be appealed once, while it is active or within 180 days of the decision.
+   */
+  'Sanctions.Appeal': [AppealSanctionRequest, AppealSanctionResponse];
+  /**
+   * History lists the sanctions of the user that a case is about. The case must be in the moderation queue,
+   * and the caller must have claimed it.
+   */
+  'Sanctions.History': [SanctionHistoryRequest, ListSanctionsResponse];
+  /** Lift undoes one of the sanctions that History returns, without an appeal. The case can be closed. */
+  'Sanctions.Lift': [LiftSanctionRequest, LiftSanctionResponse];
   /**
    * Open returns the caller's saved messages chat. The first call creates it and adds it to the chat list.
    * Use Messages.Send to write a note, and Messages.Forward to save a message. `edit_window` does not apply
@@ -1900,33 +1917,6 @@ export interface Methods {
   /** RemoveGroup detaches a group from its tribe, or dissolves it. The caller needs the right DELETE_MESSAGES in the tribe. */
   'Tribes.RemoveGroup': [RemoveTribeGroupRequest, RemoveTribeGroupResponse];
   /**
-   * Send reports a tribe, page, post, album item or comment that the caller can see. In a tribe, it can
-   * also report a member or a message in one of the tribe's groups. Reporting the same item again has no
-   * effect. Each user can send `max_reports_per_day` reports (`daily_report_limit_reached`).
-   */
-  'Reports.Send': [SendReportRequest, SendReportResponse];
-  /**
-   * List returns a tribe's open cases, oldest first. It requires the DELETE_MESSAGES right. A server key
-   * can also list the cases of a page.
-   */
-  'Reports.List': [ListReportsRequest, ListReportsResponse];
-  /**
-   * Decide resolves a case by dismissing it or removing the content, and deletes the case's copy of that
-   * content. It requires the DELETE_MESSAGES right, and fails with `case_not_found` if the case was
-   * already decided.
-   *
-   * If a moderator decides a case that also went to the operator, it stays open for the operator. To
-   * restrict or ban the reported user, use Groups.
-   */
-  'Reports.Decide': [DecideReportRequest, DecideReportResponse];
-  /**
-   * Waiting lists the operator's open cases across all tribes and pages: severe cases first, then oldest
-   * first. It requires a server key.
-   */
-  'Reports.Waiting': [WaitingReportsRequest, WaitingReportsResponse];
-  /** Notices lists the caller's content that moderators have removed, with their reasons, newest first. */
-  'Reports.Notices': [RemovalNoticesRequest, RemovalNoticesResponse];
-  /**
    * Type sends the caller's current activity to the other members as a Typed signal. Repeat it every few
    * seconds while the activity continues. The caller needs the SEND right.
    *
@@ -1956,8 +1946,7 @@ export type Query =
   | 'Accounts.DeletionPolicy'
   | 'Accounts.Get'
   | 'Ages.Get'
-  | 'Ages.ListReported'
-  | 'Ages.Reports'
+  | 'Ages.Review'
   | 'Albums.List'
   | 'Albums.Get'
   | 'Albums.Items'
@@ -1967,14 +1956,14 @@ export type Query =
   | 'Assistants.Receipt'
   | 'Assistants.Grants'
   | 'Assistants.Usage'
-  | 'Users.Get'
-  | 'Favourites.List'
-  | 'Browsing.List'
-  | 'Staff.Roles'
   | 'ServiceMessages.Get'
   | 'ServiceMessages.List'
   | 'ServiceMessages.GetSettings'
   | 'ServiceMessages.SecurityNotices'
+  | 'Staff.Roles'
+  | 'Users.Get'
+  | 'Favourites.List'
+  | 'Browsing.List'
   | 'Cases.Get'
   | 'Cases.Mine'
   | 'Cases.List'
@@ -2068,6 +2057,8 @@ export type Query =
   | 'Rooms.People'
   | 'Rooms.Statuses'
   | 'Rooms.Attributes'
+  | 'Sanctions.List'
+  | 'Sanctions.History'
   | 'Search.Messages'
   | 'Search.Within'
   | 'Search.Names'
@@ -2088,9 +2079,6 @@ export type Query =
   | 'Tribes.List'
   | 'Tribes.MembershipLog'
   | 'Tribes.Groups'
-  | 'Reports.List'
-  | 'Reports.Waiting'
-  | 'Reports.Notices'
   | 'Vault.Get'
   | 'Vault.List';
 export type Command = Exclude<keyof Methods, Query>;
@@ -2118,12 +2106,12 @@ export interface Events {
   AnswerChunk: AnswerChunk;
   AnswerEnded: AnswerEnded;
   GrantsChanged: GrantsChanged;
-  FavouritesChanged: FavouritesChanged;
   IncidentPublished: IncidentPublished;
   ServiceSettingsChanged: ServiceSettingsChanged;
   SecurityEmailDue: SecurityEmailDue;
   CaseQueued: CaseQueued;
   CaseDeadlineAlert: CaseDeadlineAlert;
+  FavouritesChanged: FavouritesChanged;
   CaseUpdated: CaseUpdated;
   ChannelCreated: ChannelCreated;
   SubscriberLeft: SubscriberLeft;
@@ -2210,11 +2198,15 @@ export interface Events {
   ReactionCountsChanged: ReactionCountsChanged;
   RemindersChanged: RemindersChanged;
   ReminderDue: ReminderDue;
+  ReportsChanged: ReportsChanged;
   RoomMessage: RoomMessage;
   RoomOccupancy: RoomOccupancy;
   RoomChanged: RoomChanged;
   RoomAttributeSet: RoomAttributeSet;
   RoomStatusChanged: RoomStatusChanged;
+  SanctionImposed: SanctionImposed;
+  SanctionLifted: SanctionLifted;
+  AccountLimitChanged: AccountLimitChanged;
   CredentialsChanged: CredentialsChanged;
   SignedIn: SignedIn;
   StickersChanged: StickersChanged;
@@ -2227,9 +2219,6 @@ export interface Events {
   TribeRestored: TribeRestored;
   TribeGroupsChanged: TribeGroupsChanged;
   GroupDetached: GroupDetached;
-  ReportsChanged: ReportsChanged;
-  ContentRemoved: ContentRemoved;
-  ReportEscalated: ReportEscalated;
   Typed: Typed;
   VaultChanged: VaultChanged;
 }
@@ -2251,6 +2240,7 @@ export type Signal =
   | 'CameNear'
   | 'LiveEnded'
   | 'ReactionCountsChanged'
+  | 'ReportsChanged'
   | 'RoomMessage'
   | 'RoomOccupancy'
   | 'RoomChanged'
@@ -2258,7 +2248,6 @@ export type Signal =
   | 'RoomStatusChanged'
   | 'ScheduledChanged'
   | 'TribeGroupsChanged'
-  | 'ReportsChanged'
   | 'Typed';
 
 interface Stored {
@@ -2636,7 +2625,7 @@ export interface RevokeRequest {
   seq?: number;
   /**
    * A tribe moderator's reason for deleting a post or comment, up to 500 characters. The author sees it in
-   * Reports.Notices.
+   * Sanctions.List.
    */
   reason?: string;
 }
@@ -3407,11 +3396,6 @@ export interface GetAgeResponse {
   refused_until?: number;
   /** True if Declare requires a country. */
   country_asked?: boolean;
-  /**
-   * If the account is frozen pending an age review, the time at which it unfreezes automatically, in Unix
-   * milliseconds; otherwise zero.
-   */
-  frozen_until?: number;
   /** True if the tenant requires guardians for users below a certain age. */
   guardians?: boolean;
 }
@@ -3419,49 +3403,21 @@ export interface GetAgeResponse {
 export interface ReportAgeRequest {
   request_id?: string;
   user_id?: string;
-  /** Why the caller believes the user is underage. Visible only to the operator. */
+  /** Why the caller believes the age is false. Visible only to staff. */
   reason?: string;
 }
 
 export type ReportAgeResponse = Record<string, never>;
 
-export interface ListAgeReportedRequest {
-  /** The cursor from the previous page. Empty for the first page. */
-  cursor?: string;
-  /** The page size. Defaults to the policy's maximum. */
-  limit?: number;
+export interface ReviewAgeRequest {
+  case_id: number;
 }
 
-export interface ListAgeReportedResponse {
-  /** Sorted by user number. */
-  people?: AgeCaseItem[];
-  /** The cursor for the next page. Empty on the last page. */
-  cursor?: string;
-}
-
-export interface AgeReportsRequest {
-  user_id: string;
-}
-
-export interface AgeReportsResponseReport {
-  /** The reporter. */
-  user_id?: string;
-  /** Unix milliseconds. */
-  at?: number;
-  reason?: string;
-  /** True if the reporter is the user's friend, contact or guardian. */
-  close?: boolean;
-}
-
-export interface AgeReportsResponse {
+export interface ReviewAgeResponse {
+  /** AGE_UNKNOWN if the user has entered no date, or was rejected as too young. */
   band?: AgeBand;
-  /** True if the user's age was already reviewed with Correct or Dismiss. */
-  checked?: boolean;
-  /** As in GetAgeResponse. */
-  frozen_until?: number;
-  reports?: AgeReportsResponseReport[];
-  /** True if a review is pending, even if all reporters have since been erased. */
-  pending?: boolean;
+  /** The tenant's `min_age`, in years. */
+  min_age?: number;
 }
 
 export interface CorrectAgeRequest {
@@ -3483,30 +3439,14 @@ export interface CorrectAgeResponse {
   band?: AgeBand;
 }
 
-export interface DismissAgeReportsRequest {
-  request_id?: string;
-  user_id: string;
-}
-
-export type DismissAgeReportsResponse = Record<string, never>;
-
 /**
  * AgeChanged is sent to a user's devices when their age band is declared, is corrected, or changes as they
- * get older. It is also sent when an adult is found to have posed as a minor.
+ * get older.
  */
 export interface AgeChanged {
   band?: AgeBand;
   /** True if stricter rules now apply, so relationships that violate them are ended. */
   rechecked?: boolean;
-}
-
-/** An AgeCaseItem is an entry in the tenant's queue of users who were reported as underage. */
-export interface AgeCaseItem {
-  user_id?: string;
-  /** The time of the first report, in Unix milliseconds. */
-  since?: number;
-  reports?: number;
-  frozen?: boolean;
 }
 
 /** An AlbumView is an album as the caller sees it. */
@@ -4024,164 +3964,6 @@ export interface UseItem {
   texts?: UseTexts;
 }
 
-export interface CreateUserRequest {
-  user_id: string;
-}
-
-export interface CreateUserResponse {
-  created?: boolean;
-}
-
-export interface GetUserRequest {
-  user_id: string;
-}
-
-export interface GetUserResponse {
-  /** Unix milliseconds. */
-  created_at?: number;
-  online?: boolean;
-  /** The reason for the suspension. Empty if the user is not suspended. */
-  suspended_for?: string;
-}
-
-export interface SuspendUserRequest {
-  request_id?: string;
-  user_id: string;
-  /** Shown to the suspended user. */
-  reason?: string;
-}
-
-export type SuspendUserResponse = Record<string, never>;
-
-export interface ReinstateUserRequest {
-  request_id?: string;
-  user_id: string;
-}
-
-export type ReinstateUserResponse = Record<string, never>;
-
-export interface UserTokenRequest {
-  user_id?: string;
-  device_id?: string;
-  /** The token's lifetime in seconds, up to one day. Defaults to `access_token_ttl`. */
-  expires_in?: number;
-}
-
-export interface UserTokenResponse {
-  access_token?: string;
-}
-
-export interface SetFavouriteRequest {
-  request_id?: string;
-  conversation_id?: number;
-  seq?: number;
-  /** True adds or moves the favorite, and false removes it. */
-  on?: boolean;
-  /** An optional folder name of up to 32 characters. */
-  folder?: string;
-}
-
-export type SetFavouriteResponse = Record<string, never>;
-
-export type ListFavouritesRequest = Record<string, never>;
-
-export interface ListFavouritesResponse {
-  favourites?: Favourite[];
-}
-
-export interface RecordBrowsingRequest {
-  conversation_id?: number;
-  /** The seq of the post, or zero for the tribe or page itself. */
-  seq?: number;
-}
-
-export type RecordBrowsingResponse = Record<string, never>;
-
-export type ListBrowsedRequest = Record<string, never>;
-
-export interface ListBrowsedResponse {
-  records?: BrowsingRecord[];
-  paused?: boolean;
-}
-
-export interface PauseBrowsingRequest {
-  request_id?: string;
-  paused?: boolean;
-}
-
-export type PauseBrowsingResponse = Record<string, never>;
-
-export interface DeleteBrowsedRequest {
-  conversation_id?: number;
-  seq?: number;
-  /** Delete all records; the other fields are ignored. */
-  all?: boolean;
-}
-
-export type DeleteBrowsedResponse = Record<string, never>;
-
-/**
- * FavouritesChanged is sent to the user's devices when a favorite is added, moved or removed. Call
- * Favourites.List to get the new state.
- */
-export type FavouritesChanged = Record<string, never>;
-
-/** A Favourite is a reference to a post that the user has saved. */
-export interface Favourite {
-  conversation_id?: number;
-  seq?: number;
-  /** Unix milliseconds. */
-  at?: number;
-  folder?: string;
-}
-
-/** A BrowsingRecord is a reference to a post or tribe that the user has viewed. */
-export interface BrowsingRecord {
-  conversation_id?: number;
-  /** The seq of the post, or zero for the tribe or page itself. */
-  seq?: number;
-  /** The time of the most recent view, in Unix milliseconds. */
-  at?: number;
-}
-
-export interface GrantStaffRolesRequest {
-  request_id?: string;
-  user_id: string;
-  roles?: StaffMemberRole[];
-}
-
-export type GrantStaffRolesResponse = Record<string, never>;
-
-export type StaffRolesRequest = Record<string, never>;
-
-export interface StaffRolesResponse {
-  roles?: StaffMemberRole[];
-}
-
-export type StaffMemberRole =
-  | 'ROLE_UNSPECIFIED'
-  /** Answers support requests, without access to account data. */
-  | 'SUPPORT'
-  /** Decides reports and appeals. */
-  | 'MODERATOR'
-  /** Handles rights requests, legal orders and incidents. */
-  | 'PRIVACY'
-  /** Reads the audit log. */
-  | 'AUDITOR'
-  /** Grants roles. */
-  | 'ADMIN';
-
-export type SanctionKind =
-  | 'KIND_UNSPECIFIED'
-  /** The user cannot contact strangers or write in public places. */
-  | 'LIMITED'
-  /** The user can only use cases, export their data and delete their account. */
-  | 'SUSPENDED'
-  /** The user's content was deleted. */
-  | 'REMOVED'
-  /** The user's tribe, channel, group or page is no longer public. */
-  | 'DELISTED';
-
 /** A ServiceAudience selects the recipients of a message. Set exactly one field. */
 export interface ServiceAudience {
   /** Up to 1,000 users. Duplicates and IDs without an account are ignored. */
@@ -4355,6 +4137,33 @@ export interface SecurityNotice {
   email_pending?: boolean;
 }
 
+export interface GrantStaffRolesRequest {
+  request_id?: string;
+  user_id: string;
+  roles?: StaffMemberRole[];
+}
+
+export type GrantStaffRolesResponse = Record<string, never>;
+
+export type StaffRolesRequest = Record<string, never>;
+
+export interface StaffRolesResponse {
+  roles?: StaffMemberRole[];
+}
+
+export type StaffMemberRole =
+  | 'ROLE_UNSPECIFIED'
+  /** Answers support requests, without access to account data. */
+  | 'SUPPORT'
+  /** Decides reports and appeals. */
+  | 'MODERATOR'
+  /** Handles rights requests, legal orders and incidents. */
+  | 'PRIVACY'
+  /** Reads the audit log. */
+  | 'AUDITOR'
+  /** Grants roles. */
+  | 'ADMIN';
+
 export type CaseKind =
   | 'KIND_UNSPECIFIED'
   | 'REPORT'
@@ -4457,10 +4266,62 @@ export interface CaseSubject {
   /** The reported conversation, or the one that contains the item. */
   conversation_id?: number;
   seq?: number;
-  /** For an album item, its ID. */
+  /** For an album item, its ID. For a message that the server does not store, a hash. */
   item_id?: number;
   /** When the item was last edited, in Unix milliseconds. Each version has its own case. */
   edited_at?: number;
+}
+
+export type SanctionKind =
+  | 'KIND_UNSPECIFIED'
+  /** The user cannot contact strangers or write in public places. */
+  | 'LIMITED'
+  /** The user can only use cases, export their data and delete their account. */
+  | 'SUSPENDED'
+  /** The user's content was deleted. */
+  | 'REMOVED'
+  /** Non-members can no longer find or read the user's tribe, channel, group or page. */
+  | 'DELISTED';
+
+export type SanctionState =
+  | 'STATE_UNSPECIFIED'
+  | 'ACTIVE'
+  /** It has expired. A removal has this state from the start. */
+  | 'ENDED'
+  | 'LIFTED';
+
+/** A Sanction is a measure against a user or their content. All times are Unix milliseconds. */
+export interface Sanction {
+  /** Also the ID of its appeal's case. */
+  id?: number;
+  kind?: SanctionKind;
+  /** The case that led to it, or 0. The user cannot read that case. */
+  case_id?: number;
+  /** The reviewer's explanation. It can be empty for a removal in a tribe, or for an automated sanction. */
+  statement?: string;
+  at?: number;
+  /** Zero if it does not expire. */
+  until?: number;
+  /** Whether it was imposed without review by a person. */
+  automated?: boolean;
+  state?: SanctionState;
+  ended_at?: number;
+  /** The rule that was broken, if known. */
+  rule?: CaseReason;
+  /** The type of the item that broke it. */
+  subject?: CaseSubjectType;
+  /** Whether that item was deleted. */
+  content_removed?: boolean;
+  /** With DELISTED, the conversation. */
+  conversation_id?: number;
+  /** The tribe whose moderator decided, or 0 for staff. */
+  tribe_id?: number;
+  /** A keyed hash of the reviewer's ID. Clients do not receive it. */
+  reviewer?: number;
+  /** Unspecified if the user has not appealed. */
+  appeal_state?: CaseState;
+  /** Whether the user can appeal now. Set only in lists. */
+  appealable?: boolean;
 }
 
 export type CaseEntryType =
@@ -4494,11 +4355,16 @@ export interface CaseEntry {
   staff_only?: boolean;
   text?: string;
   reason?: CaseReason;
+  /** In the first entry of an appeal, the appealed sanction. */
+  sanction?: Sanction;
   evidence?: Evidence;
   decision?: CaseDecision;
 }
 
-/** Evidence is a copy of reported content. It remains when the original is edited or deleted. */
+/**
+ * Evidence is a copy of reported content. It remains when the original is edited or deleted. To download
+ * its files, pass `case_id`.
+ */
 export interface Evidence {
   /** A profile or a conversation's description is represented as a post. */
   content?: Content;
@@ -4508,6 +4374,8 @@ export interface Evidence {
   context?: boolean;
   /** Whether the reporter supplied the content, and the server could not verify it. */
   unverified?: boolean;
+  /** Whether the entry's author forwarded the content from another message. */
+  forwarded?: boolean;
 }
 
 export type CaseDecisionOutcome =
@@ -4518,7 +4386,7 @@ export type CaseDecisionOutcome =
   | 'REMOVE'
   /** Report: limit or suspend the user, or delist the conversation. */
   | 'SANCTION'
-  /** Report or support: set the user's date of birth. */
+  /** Report, support or rights: set the user's date of birth. */
   | 'CORRECT_AGE'
   /** Appeal: keep the sanction. */
   | 'UPHOLD'
@@ -4541,7 +4409,11 @@ export type CaseDecisionOutcome =
   /** Legal: allow the download of that copy. */
   | 'DISCLOSE'
   /** Incident: notify users. */
-  | 'NOTIFY';
+  | 'NOTIFY'
+  /** Rights: move the requester's sign-in method to the account that they lost. */
+  | 'RESTORE_ACCESS'
+  /** Report, support or rights: erase the account of a user who is too young. */
+  | 'ERASE_UNDERAGE';
 
 /** A CaseDecision resolves a case. The fields after `statement` apply only to some outcomes. */
 export interface CaseDecision {
@@ -4553,8 +4425,14 @@ export interface CaseDecision {
   statement?: string;
   /** With NOTIFY. Its recipients do not receive the statement. */
   incident?: IncidentNotice;
+  /** With CORRECT_AGE, in the form YYYY-MM-DD. It is not stored. */
+  birth_date?: string;
+  /** With RESTORE_ACCESS. Only the pending proposal stores it. */
+  lost_user_id?: string;
   /** With SANCTION. */
   sanction?: SanctionKind;
+  /** With SANCTION: the rule that was broken. Defaults to the case's reason. */
+  rule?: CaseReason;
   /** With SANCTION. Zero means until it is lifted. */
   duration_hours?: number;
   /** With SANCTION: also deletes the reported content. */
@@ -4587,6 +4465,126 @@ export interface CaseDeadlineAlert {
   level?: CaseDeadlineAlertLevel;
   /** Unix milliseconds. */
   due_at?: number;
+}
+
+export interface CreateUserRequest {
+  user_id: string;
+}
+
+export interface CreateUserResponse {
+  created?: boolean;
+}
+
+export interface GetUserRequest {
+  user_id: string;
+}
+
+export interface GetUserResponse {
+  /** Unix milliseconds. */
+  created_at?: number;
+  online?: boolean;
+  /** The reason for the suspension. Empty if the user is not suspended. */
+  suspended_for?: string;
+}
+
+export interface SuspendUserRequest {
+  request_id?: string;
+  user_id: string;
+  /** Shown to the suspended user. */
+  reason?: string;
+}
+
+export type SuspendUserResponse = Record<string, never>;
+
+export interface ReinstateUserRequest {
+  request_id?: string;
+  user_id: string;
+}
+
+export type ReinstateUserResponse = Record<string, never>;
+
+export interface UserTokenRequest {
+  user_id?: string;
+  device_id?: string;
+  /** The token's lifetime in seconds, up to one day. Defaults to `access_token_ttl`. */
+  expires_in?: number;
+}
+
+export interface UserTokenResponse {
+  access_token?: string;
+}
+
+export interface SetFavouriteRequest {
+  request_id?: string;
+  conversation_id?: number;
+  seq?: number;
+  /** True adds or moves the favorite, and false removes it. */
+  on?: boolean;
+  /** An optional folder name of up to 32 characters. */
+  folder?: string;
+}
+
+export type SetFavouriteResponse = Record<string, never>;
+
+export type ListFavouritesRequest = Record<string, never>;
+
+export interface ListFavouritesResponse {
+  favourites?: Favourite[];
+}
+
+export interface RecordBrowsingRequest {
+  conversation_id?: number;
+  /** The seq of the post, or zero for the tribe or page itself. */
+  seq?: number;
+}
+
+export type RecordBrowsingResponse = Record<string, never>;
+
+export type ListBrowsedRequest = Record<string, never>;
+
+export interface ListBrowsedResponse {
+  records?: BrowsingRecord[];
+  paused?: boolean;
+}
+
+export interface PauseBrowsingRequest {
+  request_id?: string;
+  paused?: boolean;
+}
+
+export type PauseBrowsingResponse = Record<string, never>;
+
+export interface DeleteBrowsedRequest {
+  conversation_id?: number;
+  seq?: number;
+  /** Delete all records; the other fields are ignored. */
+  all?: boolean;
+}
+
+export type DeleteBrowsedResponse = Record<string, never>;
+
+/**
+ * FavouritesChanged is sent to the user's devices when a favorite is added, moved or removed. Call
+ * Favourites.List to get the new state.
+ */
+export type FavouritesChanged = Record<string, never>;
+
+/** A Favourite is a reference to a post that the user has saved. */
+export interface Favourite {
+  conversation_id?: number;
+  seq?: number;
+  /** Unix milliseconds. */
+  at?: number;
+  folder?: string;
+}
+
+/** A BrowsingRecord is a reference to a post or tribe that the user has viewed. */
+export interface BrowsingRecord {
+  conversation_id?: number;
+  /** The seq of the post, or zero for the tribe or page itself. */
+  seq?: number;
+  /** The time of the most recent view, in Unix milliseconds. */
+  at?: number;
 }
 
 export interface OpenCaseRequest {
@@ -5229,7 +5227,7 @@ export type Reason =
   | 'EXCEPTION'
   /** The user's chosen audience, or the default, applies. */
   | 'RULE'
-  /** The user is a minor, and either the audience is limited by age or the requester posed as a minor. */
+  /** The user is a minor, and the audience is limited by age. */
   | 'MINOR'
   /** The two users crossed paths and waved at each other. */
   | 'WAVED';
@@ -5380,13 +5378,8 @@ export type Requirement =
   | 'HAVE_GUARDIAN'
   /** The account is scheduled for deletion. Accounts.CancelDelete restores it. */
   | 'KEEP_ACCOUNT'
-  /** The user is suspended. Only the operator or the app's backend can lift the suspension. */
-  | 'BE_REINSTATED'
-  /**
-   * The user was reported as underage, and the account is frozen pending review. Ages.Get returns when the
-   * freeze expires.
-   */
-  | 'HAVE_AGE_CHECKED';
+  /** The user is suspended. Sanctions.List has the details, and Sanctions.Appeal contests it. */
+  | 'BE_REINSTATED';
 
 export type RequirementsRequest = Record<string, never>;
 
@@ -6915,7 +6908,8 @@ export type DeleteFileResponse = Record<string, never>;
  * A FilePlace identifies a file and the context that gives the caller access to it. Along with `ref`, set:
  * - `conversation_id` and `seq` for a message attachment
  * - `user_id` for a user's avatar, or an image in their friend verification questions
- * - only `conversation_id` for a group's or channel's photo, a tribe's cover, or a file in a tribe's report
+ * - only `conversation_id` for a group's or channel's photo, or a tribe's cover
+ * - `case_id` for a file in a case's evidence
  * - nothing else for the caller's own file or a sticker in a pack
  */
 export interface FilePlace {
@@ -6924,6 +6918,7 @@ export interface FilePlace {
   conversation_id?: number;
   seq?: number;
   user_id?: string;
+  case_id?: number;
 }
 
 export interface LinkFileRequest {
@@ -9666,6 +9661,62 @@ export interface ReminderDue {
   seq?: number;
 }
 
+/**
+ * SendReportRequest identifies the reported item. Set:
+ * - `conversation_id` and `seq` for a message, post or comment, and also `item_id` for an album item
+ * - only `conversation_id` for a group, channel, room, tribe or page
+ * - `user_id` for a user, and optionally the `conversation_id` in which the caller sees them
+ * - `conversation_id`, `seq` and `decrypted` for a message in an encrypted conversation
+ * - `user_id` and `decrypted` for a message in a secret chat
+ * - `conversation_id`, `user_id` and `room_message` for a message in a room
+ */
+export interface SendReportRequest {
+  /** For a comment, the ID of its thread. */
+  conversation_id?: number;
+  request_id?: string;
+  /** An invite link token, if the caller sees only the link's preview. */
+  link?: string;
+  seq?: number;
+  user_id?: string;
+  reason?: CaseReason;
+  /** Optional details, up to 1,024 characters. */
+  text?: string;
+  item_id?: number;
+  /** Also copies up to five earlier messages or comments that the caller can read. */
+  include_earlier?: boolean;
+  /** Up to five earlier messages, oldest first, followed by the reported message. */
+  decrypted?: DecryptedMessage[];
+  room_message?: Content;
+}
+
+export type SendReportResponse = Record<string, never>;
+
+/**
+ * A DecryptedMessage is an end-to-end encrypted message that a reporter discloses. It is marked as unverified
+ * unless it matches the commitment that its author sent.
+ */
+export interface DecryptedMessage {
+  /** The seq of the message, or of its last edit. Zero in a secret chat. */
+  seq?: number;
+  /** The 32-byte commitment key. Empty in a secret chat. */
+  key?: string;
+  /** The decrypted JSON payload, unchanged. At most 20 KiB. */
+  payload?: string;
+  /** In a secret chat: whether the reporter wrote this earlier message. */
+  own?: boolean;
+  /**
+   * The refs of its attachments, which the reporter has decrypted and uploaded. They are always unverified.
+   * A report can have up to 10.
+   */
+  uploads?: string[];
+}
+
+/**
+ * ReportsChanged is sent to a tribe's moderators when a case enters, changes in or leaves their queue. Call
+ * Cases.List to refresh.
+ */
+export type ReportsChanged = Record<string, never>;
+
 /** RoomInfo contains the details of a room that all occupants can see. */
 export interface RoomInfo {
   conversation_id?: number;
@@ -9903,6 +9954,64 @@ export interface RoomStatus {
 export interface RoomAttribute {
   key?: string;
   value?: string;
+}
+
+export interface ListSanctionsRequest {
+  /** The cursor from the previous response. Omit it for the first page. */
+  cursor?: string;
+}
+
+export interface ListSanctionsResponse {
+  sanctions?: Sanction[];
+  /** The cursor for the next page. Empty on the last page. */
+  cursor?: string;
+}
+
+export interface AppealSanctionRequest {
+  sanction_id: number;
+  request_id?: string;
+  /** Why the decision is wrong, in up to 4,096 characters. */
+  text?: string;
+}
+
+export interface AppealSanctionResponse {
+  case_id?: number;
+  /** The deadline for the decision, in Unix milliseconds. */
+  due_at?: number;
+}
+
+export interface SanctionHistoryRequest {
+  case_id: number;
+  /** The cursor from the previous response. Omit it for the first page. */
+  cursor?: string;
+}
+
+export interface LiftSanctionRequest {
+  case_id: number;
+  request_id?: string;
+  sanction_id?: number;
+  /** The reason, which is added to the case as a note for staff. */
+  text?: string;
+}
+
+export type LiftSanctionResponse = Record<string, never>;
+
+/** SanctionImposed is sent to a user who receives a sanction. It omits the statement. */
+export interface SanctionImposed {
+  sanction?: Sanction;
+}
+
+/** SanctionLifted is sent to a user when a sanction is undone, but not when it expires. It omits the statement. */
+export interface SanctionLifted {
+  sanction?: Sanction;
+}
+
+/**
+ * AccountLimitChanged is sent to a user when their first active LIMITED sanction starts, and when the last
+ * one ends.
+ */
+export interface AccountLimitChanged {
+  limited?: boolean;
 }
 
 export interface OpenSavedMessagesRequest {
@@ -11116,98 +11225,6 @@ export interface RemoveTribeGroupRequest {
 
 export type RemoveTribeGroupResponse = Record<string, never>;
 
-/**
- * SendReportRequest identifies what is being reported. Set `seq` for a post or message, `user_id` for a
- * member, or neither for the tribe or page itself.
- */
-export interface SendReportRequest {
-  /** The ID of the tribe or page. */
-  conversation_id: number;
-  request_id?: string;
-  /** The ID of the thread or group that contains the message. Zero for a post. */
-  place_id?: number;
-  seq?: number;
-  user_id?: string;
-  reason?: CaseReportReason;
-  /**
-   * Optional details for adult moderators and the operator, up to 1,024 characters. Moderators do not
-   * receive the text if the caller is banned.
-   */
-  text?: string;
-  /** To report an album item, its ID. `seq` must identify the album. */
-  item_id?: number;
-}
-
-export type SendReportResponse = Record<string, never>;
-
-export interface ListReportsRequest {
-  conversation_id: number;
-  /** The cursor from the previous response. Omit it for the first page. */
-  cursor?: string;
-  /** The page size. The default and maximum is 20. */
-  limit?: number;
-  /** If set, returns only this case. */
-  case_id?: number;
-}
-
-export interface ListReportsResponse {
-  cases?: ReportCaseItem[];
-  /** The cursor for the next page. Empty on the last page. */
-  cursor?: string;
-  /** The total number of open cases that the caller can see. */
-  open?: number;
-}
-
-export interface ReportCaseItem {
-  id?: number;
-  about?: ReportCase;
-  /**
-   * The content as it was when first reported. To download its files, pass the tribe's or page's
-   * `conversation_id` and no `seq`. For a reported tribe, it contains the name, description, rules, tags,
-   * question and cover. For a page, it contains the owner's profile.
-   */
-  content?: Content;
-  /** The first 10 reports, and the first severe report. */
-  reports?: CaseReport[];
-}
-
-export interface DecideReportRequest {
-  conversation_id: number;
-  request_id?: string;
-  case_id?: number;
-  /** True deletes the content for everyone. False dismisses the case. */
-  remove?: boolean;
-  /** Required with `remove`, and shown to the author. Up to 500 characters. */
-  reason?: string;
-  /** Hands the case over to the operator. Can be combined with `remove`. */
-  escalate?: boolean;
-}
-
-export type DecideReportResponse = Record<string, never>;
-
-export interface WaitingReportsRequest {
-  /** The cursor from the previous response. Omit it for the first page. */
-  cursor?: string;
-  /** The page size. The tenant's policy sets the default and maximum. */
-  limit?: number;
-}
-
-export interface WaitingReportsResponse {
-  /** Call Reports.List for the details of a case. */
-  cases?: OperatorCase[];
-  /** The cursor for the next page. Empty on the last page. */
-  cursor?: string;
-  /** The totals for the whole queue. */
-  all?: OperatorCases;
-}
-
-export type RemovalNoticesRequest = Record<string, never>;
-
-export interface RemovalNoticesResponse {
-  /** The 40 most recent notices. */
-  notices?: RemovalNotice[];
-}
-
 /** TribeFounded is the first event of a tribe. */
 export interface TribeFounded {
   name?: string;
@@ -11237,25 +11254,6 @@ export type TribeGroupsChanged = Record<string, never>;
 /** GroupDetached is sent to a group's members when it is detached from its tribe and becomes invite-only. */
 export type GroupDetached = Record<string, never>;
 
-/**
- * ReportsChanged is sent to a tribe's moderators when a case is opened, updated or decided. Call
- * Reports.List to refresh.
- */
-export type ReportsChanged = Record<string, never>;
-
-/** ContentRemoved is sent to a user when a moderator removes their content. */
-export interface ContentRemoved {
-  notice?: RemovalNotice;
-}
-
-/**
- * ReportEscalated is sent when a case enters the operator's queue or becomes severe. Only webhooks receive
- * it.
- */
-export interface ReportEscalated {
-  report?: OperatorCase;
-}
-
 export type TribeRecordWhat =
   | 'WHAT_UNSPECIFIED'
   | 'FOUNDED'
@@ -11270,110 +11268,6 @@ export type TribeRecordWhat =
   | 'APPROVED'
   | 'LEFT'
   | 'REMOVED';
-
-export type ReportCaseKind =
-  | 'KIND_UNSPECIFIED'
-  | 'POST'
-  | 'COMMENT'
-  /** A message in one of the tribe's groups. */
-  | 'MESSAGE'
-  | 'PERSON'
-  | 'ALBUM_ITEM'
-  /** The tribe itself. `accused` is its owner. */
-  | 'TRIBE'
-  | 'PAGE';
-
-/**
- * A ReportCase collects the reports about one item. It is excluded from the reported user's data export,
- * because they could infer who reported them.
- */
-export interface ReportCase {
-  kind?: ReportCaseKind;
-  /** The ID of the thread or group that contains the message. */
-  place_id?: number;
-  seq?: number;
-  /** For a comment, the seq of its post. */
-  post?: number;
-  /** The reported user's ID. Empty if their account was already erased. */
-  accused?: string;
-  /** The time of the first report, in Unix milliseconds. */
-  at?: number;
-  reporters?: number;
-  /** The files retained as evidence. */
-  refs?: string[];
-  /** When the message was last edited, in Unix milliseconds. Each version has its own case. */
-  edited_at?: number;
-  /** For an album item, its ID. */
-  item_id?: number;
-  /** Whether the case is in the operator's queue. */
-  for_operator?: boolean;
-  /** Whether the case is hidden from moderators. */
-  only_operator?: boolean;
-  /** Whether any report has the reason CHILD_SAFETY or ILLEGAL. */
-  severe?: boolean;
-  /** Whether a moderator has already removed the content. */
-  removed?: boolean;
-  /** A forwarded message is not copied, and is shown only until it is deleted. */
-  forwarded?: boolean;
-  /**
-   * `lent` and `cover_by` are internal, and are never sent to clients.
-   * Keyed hashes of the refs in a forwarded message.
-   */
-  lent?: number[];
-  /** For a reported tribe, the member number of the cover's uploader. */
-  cover_by?: number;
-}
-
-/** An OperatorCase is an entry in the operator's queue of cases. It contains no user IDs. */
-export interface OperatorCase {
-  /** The ID of the tribe or page. */
-  conversation_id?: number;
-  case_id?: number;
-  kind?: ReportCaseKind;
-  /** The time of the first report, in Unix milliseconds. */
-  at?: number;
-  /** See ReportCase.severe. */
-  severe?: boolean;
-}
-
-/** OperatorCases counts the cases in the operator's queue. */
-export interface OperatorCases {
-  severe?: number;
-  others?: number;
-}
-
-export type CaseReportReason =
-  | 'REASON_UNSPECIFIED'
-  | 'SPAM'
-  | 'HARASSMENT'
-  | 'HATE'
-  | 'VIOLENCE'
-  | 'SEXUAL'
-  | 'CHILD_SAFETY'
-  | 'ILLEGAL'
-  | 'PRIVACY'
-  /** A violation of the tribe's rules. */
-  | 'RULES'
-  | 'OTHER';
-
-/** A CaseReport is one user's report in an open case. */
-export interface CaseReport {
-  reason?: CaseReportReason;
-  text?: string;
-}
-
-/** A RemovalNotice informs a user that a moderator removed their content. */
-export interface RemovalNotice {
-  /** The ID of the tribe or page. */
-  conversation_id?: number;
-  kind?: ReportCaseKind;
-  place_id?: number;
-  seq?: number;
-  /** The moderator's reason. May be empty. */
-  reason?: string;
-  /** Unix milliseconds. */
-  at?: number;
-}
 
 export type Activity =
   /** Typing. */
