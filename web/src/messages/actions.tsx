@@ -124,6 +124,7 @@ export function messageMenu(event: Event, d: Dialog, message: Message) {
         act: async () => (await import('../groups/moderation.tsx')).askBan(conversation, message.by!),
       },
     !mine &&
+      !isService(d) &&
       (message.by || d.info?.role !== 'OWNER') && {
         icon: 'flag',
         name: t.report,

@@ -55,15 +55,19 @@ function NoticeFields({ decision: { incident = {} }, set }: OutcomeFieldsProps) 
     <div class="form service-form">
       <p class="small soft">{strings.publicHint}</p>
       {sections.map((key) => (
-        <TextArea
-          key={key}
-          label={strings.sections[key]}
-          value={incident[key]}
-          set={(text) => change({ [key]: text })}
-          rows={2}
-          maxLength={maxSectionLength}
-          required
-        />
+        <div key={key}>
+          <p class="small soft" aria-hidden="true">
+            {strings.sections[key]}
+          </p>
+          <TextArea
+            label={strings.sections[key]}
+            value={incident[key]}
+            set={(text) => change({ [key]: text })}
+            rows={2}
+            maxLength={maxSectionLength}
+            required
+          />
+        </div>
       ))}
       <AudienceFields audience={incident.audience!} set={(audience) => change({ audience })}>
         <Select
