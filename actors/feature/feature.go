@@ -7,6 +7,7 @@ import (
 	"kith/actors/feature/ages"
 	"kith/actors/feature/albums"
 	"kith/actors/feature/assistants"
+	"kith/actors/feature/audit"
 	"kith/actors/feature/automod"
 	"kith/actors/feature/backend"
 	"kith/actors/feature/browsing"
@@ -17,6 +18,7 @@ import (
 	"kith/actors/feature/consents"
 	"kith/actors/feature/contacts"
 	"kith/actors/feature/devices"
+	"kith/actors/feature/diagnostics"
 	"kith/actors/feature/dialogs"
 	"kith/actors/feature/directs"
 	"kith/actors/feature/discovery"
@@ -123,10 +125,12 @@ var All = []entity.Feature{
 	typing.Feature,
 	rooms.Feature,
 	translations.Feature,
+	diagnostics.Feature,
 	timers.Feature,
 	modes.Feature,
 	live.Feature,
 	staff.Feature,
+	audit.Feature,
 	cases.Feature,
 	sanctions.Feature,
 	accounts.Feature,

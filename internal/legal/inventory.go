@@ -33,11 +33,14 @@ const messages = "conversations/<id>/messages"
 // technical is the title for internal bookkeeping data, which is not exported.
 const technical = "technical data"
 
+// singleStaffNotice discloses the policy key single_staff.
+const singleStaffNotice = "This service has a single member of staff. No second person approves access to your data or reviews your appeals."
+
 // inventoryItem describes a table that holds personal data.
 type inventoryItem struct{ retention, title, purpose string }
 
 // DataInventory returns a Markdown list of the personal data that the server stores and its purposes,
-// grouped by retention period. Missing translations fall back to English.
+// grouped by retention period and followed by the server's region. Missing translations fall back to English.
 func DataInventory(language string, pol *policy.Policy) string {
 	translate := Translator(language)
 	var out strings.Builder
@@ -55,7 +58,10 @@ func DataInventory(language string, pol *policy.Policy) string {
 		}
 		out.WriteString(translate(d.purpose))
 	}
-	return strings.TrimSpace(out.String())
+	if policy.KeyOf("single_staff").Value(pol).(bool) {
+		out.WriteString("\n\n" + translate(singleStaffNotice))
+	}
+	return strings.TrimSpace(out.String()) + regionNotice(pol, translate)
 }
 
 // describe returns the item's translated retention heading, such as "For up to 30 days".

@@ -62,6 +62,7 @@ var Feature = entity.Feature{Name: "push", Parts: []entity.Part{
 	entity.After(onActivityChanged),
 	entity.After(onPersonNoticesChanged),
 	entity.After(onReminderDue),
+	entity.After(onStaffAlerted),
 	entity.After(onSanctionChanged[*pb.SanctionImposed]),
 	entity.After(onSanctionChanged[*pb.SanctionLifted]),
 	entity.After(onCaseUpdated),

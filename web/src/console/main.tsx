@@ -10,13 +10,15 @@ import { signIn, signOut, signInError, tenant, useQuery } from './api.ts';
 import { Cluster } from './cluster.tsx';
 import { Conversation, Conversations, Live } from './conversations.tsx';
 import { DeadLetters, Mailbox, Webhooks } from './deliveries.tsx';
+import { Diagnostics } from './diagnostics.tsx';
 import { formatDuration, report, type Report } from './metrics.ts';
 import { Overview, span } from './overview.tsx';
 import { Overlays, confirmation } from './components.tsx';
 import { Configuration, Log } from './process.tsx';
 import { Backups, Storage } from './storage.tsx';
 import { Tenant, Tenants } from './tenants.tsx';
-import { Inspections, User, Users } from './users.tsx';
+import { AuditLog } from './audit.tsx';
+import { User, Users } from './users.tsx';
 
 interface NavItem {
   path: string;
@@ -34,13 +36,14 @@ const places: NavItem[] = [
   { path: 'live', name: 'Live events', icon: 'clock', All: Live },
   { path: 'deadletters', name: 'Dead letters', icon: 'letter', All: DeadLetters },
   { path: 'webhooks', name: 'Webhooks', icon: 'hook', All: Webhooks },
+  { path: 'diagnostics', name: 'Crashes and usage', icon: 'warn', All: Diagnostics },
   { path: 'mailbox', name: 'Mailbox', icon: 'at', All: Mailbox },
   { path: 'tenants', name: 'Tenants', icon: 'tribes', All: Tenants, One: Tenant, under: 'System' },
   { path: 'storage', name: 'Storage', icon: 'store', All: Storage },
   { path: 'cluster', name: 'Cluster', icon: 'globe', All: Cluster },
   { path: 'backups', name: 'Backups', icon: 'box', All: Backups },
   { path: 'log', name: 'Logs', icon: 'file', All: Log },
-  { path: 'inspections', name: 'Audit log', icon: 'eye', All: Inspections },
+  { path: 'audit', name: 'Audit log', icon: 'eye', All: AuditLog },
   { path: 'configuration', name: 'Configuration', icon: 'settings', All: Configuration },
 ];
 

@@ -1,7 +1,7 @@
-// The user pages and the audit log.
+// The user pages.
 
 import { apiRequest, noPolling, tenant, useQuery } from './api.ts';
-import { formatDay, formatTimestamp, formatDateTime } from './metrics.ts';
+import { formatDay, formatDateTime } from './metrics.ts';
 import {
   runAction,
   InputForm,
@@ -12,7 +12,6 @@ import {
   Table,
   showToast,
   toUser,
-  useFilter,
   usePages,
   UserLink,
   type ResultPage,
@@ -38,7 +37,7 @@ interface Person {
 
 export const AuditNotice = () => (
   <>
-    Access is <a href="#/inspections">audited</a>.
+    Access is <a href="#/audit">audited</a>.
   </>
 );
 
@@ -126,7 +125,7 @@ export function User({ id }: { id: string }) {
   const suspend = () => {
     confirmation.value = {
       title: `Suspend ${id}?`,
-      says: 'Until reinstated, the user can only export their data or delete their account.',
+      says: 'Until reinstated, the user can only appeal, contact support, export their data or delete their account.',
       field: 'Reason (shown to the user)',
       button: 'Suspend',
       does: (reason) => does('suspend', { reason }, 'Suspended.'),
@@ -196,45 +195,6 @@ export function User({ id }: { id: string }) {
                   ),
                   'num',
                 ],
-              ]}
-            />
-          </Card>
-        </>
-      )}
-    </Page>
-  );
-}
-
-interface Inspection {
-  at: string;
-  operator: string;
-  tenant?: string;
-  reason: string;
-  about?: string;
-}
-
-export function Inspections() {
-  const [filter, has] = useFilter();
-  return (
-    <Page
-      title="Audit log"
-      says="The last 1,000 times an operator viewed or changed user data. Audit records are never deleted."
-      asked={useQuery<{ inspections: Inspection[] }>('inspections', undefined, noPolling)}
-    >
-      {({ inspections }) => (
-        <>
-          <div class="asks">{filter}</div>
-          <Card>
-            <Table
-              of="Audit log"
-              rows={inspections.filter(has)}
-              none={['eye', 'No audit records.']}
-              columns={[
-                ['Time', (i) => formatTimestamp(i.at)],
-                ['Operator', (i) => i.operator],
-                ['Tenant', (i) => i.tenant ?? 'all'],
-                ['Action or reason', (i) => i.reason, 'long'],
-                ['Target', (i) => i.about ?? '–'],
               ]}
             />
           </Card>

@@ -5,6 +5,9 @@ import { NewIncident } from '../service/incidents.tsx';
 import { ServiceMessages } from '../service/messages.tsx';
 import { strings as service } from '../service/strings.ts';
 import type { StaffMemberRole } from '../api/types.gen.ts';
+import { AuditLog } from '../audit/log.tsx';
+import { strings as audit } from '../audit/strings.ts';
+import { Team } from '../audit/team.tsx';
 import type { IconName } from '../ui/icons.tsx';
 
 export interface Section {
@@ -24,4 +27,6 @@ export const sections: Record<string, Section> = {
     Page: ServiceMessages,
   },
   incident: { icon: 'warn', roles: ['PRIVACY'], title: () => service.newIncident, Page: NewIncident },
+  team: { icon: 'people', roles: ['ADMIN'], title: () => audit.team, Page: Team },
+  audit: { icon: 'eye', roles: ['AUDITOR'], title: () => audit.auditLog, Page: AuditLog },
 };
