@@ -42,8 +42,6 @@ export const en = {
   },
   actions: {
     'service_message.count': 'Counted the recipients of a service message',
-    'service_message.send': 'Sent a service message',
-    'service_message.cancel': 'Stopped a service message',
     'case.open': 'Opened a case',
     'case.read': 'Viewed a case',
     'case.note': 'Added a note',

@@ -43,8 +43,6 @@ export const ru: Strings = {
   },
   actions: {
     'service_message.count': 'Подсчёт получателей служебного сообщения',
-    'service_message.send': 'Отправка служебного сообщения',
-    'service_message.cancel': 'Остановка служебного сообщения',
     'case.open': 'Обращение открыто',
     'case.read': 'Обращение просмотрено',
     'case.note': 'Добавлена заметка',

@@ -42,8 +42,6 @@ export const zh: Strings = {
   },
   actions: {
     'service_message.count': '统计服务消息接收人数',
-    'service_message.send': '发送服务消息',
-    'service_message.cancel': '停止发送服务消息',
     'case.open': '创建了工单',
     'case.read': '查看了工单',
     'case.note': '添加了备注',
