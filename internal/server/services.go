@@ -64,6 +64,7 @@ func (n *Node) listServices(clockRight bool) []service {
 		{Open: n.openBackups, Run: n.runBackups},
 		{Consumers: n.auditConsumers},
 		n.fileService(),
+		n.holdService(),
 		n.pushService(),
 		n.mailerService(),
 		{Mount: n.mountMailbox},

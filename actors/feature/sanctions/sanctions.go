@@ -84,7 +84,7 @@ func find(v *entity.View, req *pb.FindSanctionRequest) (*pb.Sanction, error) {
 
 func impose(tx *entity.Tx, req *pb.ImposeSanctionRequest) (*pb.ImposeSanctionResponse, error) {
 	s := req.Sanction.CloneVT()
-	if !user.Accounts.Has(tx) || isRecordedRemoval(tx, s) {
+	if !user.Accounts.Has(tx) || isRecordedRemoval(tx, s) || s.Automated && user.ProcessingRestricted(tx) {
 		return &pb.ImposeSanctionResponse{}, nil
 	}
 	if s.TribeId != 0 && !acceptsStatement(user.Status(tx, tx.Caller())) {

@@ -5,6 +5,7 @@ import { NewIncident } from '../service/incidents.tsx';
 import { ServiceMessages } from '../service/messages.tsx';
 import { strings as service } from '../service/strings.ts';
 import type { StaffMemberRole } from '../api/types.gen.ts';
+import { newCaseSection } from '../rights/new-case.tsx';
 import { AuditLog } from '../audit/log.tsx';
 import { strings as audit } from '../audit/strings.ts';
 import { Team } from '../audit/team.tsx';
@@ -27,6 +28,7 @@ export const sections: Record<string, Section> = {
     Page: ServiceMessages,
   },
   incident: { icon: 'warn', roles: ['PRIVACY'], title: () => service.newIncident, Page: NewIncident },
+  letters: newCaseSection,
   team: { icon: 'people', roles: ['ADMIN'], title: () => audit.team, Page: Team },
   audit: { icon: 'eye', roles: ['AUDITOR'], title: () => audit.auditLog, Page: AuditLog },
 };
