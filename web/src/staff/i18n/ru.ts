@@ -80,6 +80,7 @@ export const ru: Strings = {
     DISCLOSE: 'Раскрыть данные',
     NOTIFY: 'Уведомить пользователей',
     RESTORE_ACCESS: 'Восстановить доступ',
+    ERASE_UNDERAGE: 'Удалить из-за возраста',
   },
   statement: 'Объяснение',
   optionalNote: 'Заметка (необязательно)',
