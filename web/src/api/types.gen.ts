@@ -182,25 +182,6 @@ export interface Methods {
    */
   'Albums.Remove': [RemoveAlbumItemRequest, RemoveAlbumItemResponse];
   /**
-   * RequestRemoval asks for an item to be removed because the caller appears in it. Any user who can see
-   * the item can ask once (`removal_already_requested`). The uploader and the moderators receive an
-   * anonymous notice, and respond with Remove or DeclineRemoval. The caller is notified of the result.
-   *
-   * The item is hidden while the request is pending, and is removed if no one responds within
-   * `removal_request_timeout`. To limit abuse, requests can hide at most:
-   * - a quarter of an album
-   * - a quarter of one uploader's items, or 5 if that is more
-   * - 5 items per requester
-   *
-   * Beyond these limits, the item stays visible unless a user removes it.
-   */
-  'Albums.RequestRemoval': [RequestRemovalRequest, RequestRemovalResponse];
-  /**
-   * DeclineRemoval declines all pending removal requests for an item and makes it visible again. Only the
-   * uploader and moderators can call it.
-   */
-  'Albums.DeclineRemoval': [DeclineRemovalRequest, DeclineRemovalResponse];
-  /**
    * List returns the available assistants and the caller's remaining quota of questions
    * (`assistant_questions_per_day`).
    */
@@ -3511,10 +3492,8 @@ export interface AlbumView {
   preview?: AlbumItemView[];
   /** Whether the caller can add items. */
   may_add?: boolean;
-  /** The number of items with a removal request that the caller can decide. */
+  /** The number of hidden items that the caller uploaded or moderates. */
   pending_removal?: number;
-  /** The caller's removal requests in this album. */
-  removal_requests?: OwnRemovalRequest[];
   /**
    * Whether the album appears on the tribe's public web pages when those are enabled. Clients should warn
    * users about this before they add items.
@@ -3532,22 +3511,7 @@ export interface AlbumItemView {
   /** Unix milliseconds. */
   at?: number;
   may_remove?: boolean;
-  /**
-   * When the pending removal request expires, in Unix milliseconds. Zero if there is no request or the
-   * caller cannot decide it.
-   */
-  removal_deadline?: number;
-  /** Whether the request hides the item. A hidden item is removed at the deadline. */
-  hidden?: boolean;
-}
-
-/** An OwnRemovalRequest is the status of a removal request that the caller made. */
-export interface OwnRemovalRequest {
-  item_id?: number;
-  state?: RemovalRequestState;
-  /** Unix milliseconds. */
-  at?: number;
-  /** Whether the item is hidden while the request is pending. */
+  /** Whether a removal request hides the item from everyone but its uploader and moderators. */
   hidden?: boolean;
 }
 
@@ -3619,7 +3583,7 @@ export interface AlbumItemsRequest {
   cursor?: string;
   /** The page size. The default and maximum is 60. */
   limit?: number;
-  /** Returns only items with a removal request that the caller can decide. */
+  /** Returns only hidden items that the caller uploaded or moderates. */
   pending_removal?: boolean;
 }
 
@@ -3663,41 +3627,11 @@ export interface RemoveAlbumItemRequest {
 
 export type RemoveAlbumItemResponse = Record<string, never>;
 
-export interface RequestRemovalRequest {
-  conversation_id: number;
-  request_id?: string;
-  seq?: number;
-  item_id?: number;
-}
-
-export interface RequestRemovalResponse {
-  removal_request?: OwnRemovalRequest;
-}
-
-export interface DeclineRemovalRequest {
-  conversation_id: number;
-  request_id?: string;
-  seq?: number;
-  item_id?: number;
-}
-
-export type DeclineRemovalResponse = Record<string, never>;
-
 /** AlbumChanged is sent when an album or its items change. Clients should refetch the album. */
 export interface AlbumChanged {
   /** The seq of the album's post. */
   seq?: number;
 }
-
-export type RemovalRequestState =
-  | 'WAITING'
-  /** A user removed the item. */
-  | 'REMOVED'
-  | 'KEPT'
-  /** The request expired while the item was hidden, so the item was removed. */
-  | 'LAPSED'
-  /** The request expired while the item was visible, so the item was kept. */
-  | 'UNANSWERED';
 
 export type ListAssistantsRequest = Record<string, never>;
 
@@ -6522,9 +6456,7 @@ export type PostNoticeWhy =
   | 'TOMORROW'
   /** A meetup starts in one hour. */
   | 'IN_AN_HOUR'
-  /** The user's removal request in an album was closed. See Albums.RequestRemoval. */
-  | 'REMOVAL_DECIDED'
-  /** An album has a removal request for the user to decide. */
+  /** A removal request has hidden one of the user's album items. */
   | 'REMOVAL_REQUESTED'
   /** The tribe has a join request for the user to review. */
   | 'ASKED_TO_JOIN'
