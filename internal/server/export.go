@@ -74,7 +74,7 @@ func (n *Node) newArchive(who entity.Caller, language string, allowed func(v *en
 	fetch := func(place *pb.FilePlace) (*export.OpenFile, error) {
 		return n.fetchForExport(who, place, func() error { return source(func(*entity.View) {}) })
 	}
-	return export.Archive{Who: who, Language: language, At: n.Host.Now(), Source: source, Fetch: fetch}
+	return export.Archive{Who: who, Language: language, At: n.Host.Now(), Source: source, Fetch: fetch, DecryptEmail: n.SignIn.DecryptEmail}
 }
 
 // fetchForExport opens a file through the download path. It waits for a free transfer slot, but fails

@@ -1,6 +1,6 @@
 // The message context menu and its permission checks.
 
-import { isSaved, moderates, rank, type Dialog } from '../store/dialog.ts';
+import { isSaved, moderates, rank, isService, type Dialog } from '../store/dialog.ts';
 import { isEncrypted } from '../store/encrypted.ts';
 import type { Message } from '../store/log.ts';
 import { without } from '../store/log.ts';
@@ -124,6 +124,7 @@ export function messageMenu(event: Event, d: Dialog, message: Message) {
         act: async () => (await import('../groups/moderation.tsx')).askBan(conversation, message.by!),
       },
     !mine &&
+      !isService(d) &&
       (message.by || d.info?.role !== 'OWNER') && {
         icon: 'flag',
         name: t.report,
@@ -151,6 +152,7 @@ export function messageMenu(event: Event, d: Dialog, message: Message) {
     const allowed = items.filter((i) => i && ['copy', 'people', 'flag'].includes(i.icon));
     return allowed.length ? openMenu(event, t.messageMenu, allowed) : undefined;
   }
+  if (isService(d)) return openMenu(event, t.messageMenu, items);
   openMenu(
     event,
     t.messageMenu,
