@@ -1343,6 +1343,7 @@ type CaseDecision struct {
 	// The explanation for the sanctioned user or the requester, up to 4,096 characters. Reporters do not
 	// receive it. Required except with DISMISS.
 	Statement  string             `protobuf:"bytes,2,opt,name=statement,proto3" json:"statement,omitempty"`
+	Incident   *IncidentNotice    `protobuf:"bytes,55,opt,name=incident,proto3" json:"incident,omitempty"`     // With NOTIFY. Its recipients do not receive the statement.
 	Correction *ProfileCorrection `protobuf:"bytes,45,opt,name=correction,proto3" json:"correction,omitempty"` // With CORRECT.
 	Scope      *HoldScope         `protobuf:"bytes,46,opt,name=scope,proto3" json:"scope,omitempty"`           // With HOLD. Omit it to copy all of the user's data.
 	Renew      bool               `protobuf:"varint,47,opt,name=renew,proto3" json:"renew,omitempty"`          // With HOLD: keeps the existing copies for 90 days from now, and makes no new one.
@@ -1401,6 +1402,13 @@ func (x *CaseDecision) GetStatement() string {
 		return x.Statement
 	}
 	return ""
+}
+
+func (x *CaseDecision) GetIncident() *IncidentNotice {
+	if x != nil {
+		return x.Incident
+	}
+	return nil
 }
 
 func (x *CaseDecision) GetCorrection() *ProfileCorrection {
@@ -1685,7 +1693,7 @@ var File_actors_trust_trust_proto protoreflect.FileDescriptor
 
 const file_actors_trust_trust_proto_rawDesc = "" +
 	"\n" +
-	"\x18actors/trust/trust.proto\x12\akith.v1\x1a&actors/feature/messages/messages.proto\x1a!actors/feature/rights/holds.proto\x1a\"actors/feature/rights/rights.proto\x1a actors/feature/staff/staff.proto\x1a\x17actors/pb/options.proto\"\xf6\v\n" +
+	"\x18actors/trust/trust.proto\x12\akith.v1\x1a&actors/feature/messages/messages.proto\x1a4actors/feature/servicemessages/servicemessages.proto\x1a!actors/feature/rights/holds.proto\x1a\"actors/feature/rights/rights.proto\x1a actors/feature/staff/staff.proto\x1a\x17actors/pb/options.proto\"\xf6\v\n" +
 	"\x04Case\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12&\n" +
 	"\x04kind\x18\x02 \x01(\x0e2\x12.kith.v1.Case.KindR\x04kind\x12)\n" +
@@ -1840,10 +1848,11 @@ const file_actors_trust_trust_proto_rawDesc = "" +
 	"\n" +
 	"unverified\x18\x04 \x01(\bR\n" +
 	"unverified\x12\x1c\n" +
-	"\tforwarded\x18( \x01(\bR\tforwarded\"\xfc\x05\n" +
+	"\tforwarded\x18( \x01(\bR\tforwarded\"\xb1\x06\n" +
 	"\fCaseDecision\x127\n" +
 	"\aoutcome\x18\x01 \x01(\x0e2\x1d.kith.v1.CaseDecision.OutcomeR\aoutcome\x12\x1c\n" +
-	"\tstatement\x18\x02 \x01(\tR\tstatement\x12:\n" +
+	"\tstatement\x18\x02 \x01(\tR\tstatement\x123\n" +
+	"\bincident\x187 \x01(\v2\x17.kith.v1.IncidentNoticeR\bincident\x12:\n" +
 	"\n" +
 	"correction\x18- \x01(\v2\x1a.kith.v1.ProfileCorrectionR\n" +
 	"correction\x12(\n" +
@@ -1983,8 +1992,9 @@ var file_actors_trust_trust_proto_goTypes = []any{
 	(*PrivacyRequest)(nil),       // 19: kith.v1.PrivacyRequest
 	(*DataCopy)(nil),             // 20: kith.v1.DataCopy
 	(*Content)(nil),              // 21: kith.v1.Content
-	(*ProfileCorrection)(nil),    // 22: kith.v1.ProfileCorrection
-	(*HoldScope)(nil),            // 23: kith.v1.HoldScope
+	(*IncidentNotice)(nil),       // 22: kith.v1.IncidentNotice
+	(*ProfileCorrection)(nil),    // 23: kith.v1.ProfileCorrection
+	(*HoldScope)(nil),            // 24: kith.v1.HoldScope
 }
 var file_actors_trust_trust_proto_depIdxs = []int32{
 	0,  // 0: kith.v1.Case.kind:type_name -> kith.v1.Case.Kind
@@ -2010,19 +2020,20 @@ var file_actors_trust_trust_proto_depIdxs = []int32{
 	14, // 20: kith.v1.CaseEntry.decision:type_name -> kith.v1.CaseDecision
 	21, // 21: kith.v1.Evidence.content:type_name -> kith.v1.Content
 	7,  // 22: kith.v1.CaseDecision.outcome:type_name -> kith.v1.CaseDecision.Outcome
-	22, // 23: kith.v1.CaseDecision.correction:type_name -> kith.v1.ProfileCorrection
-	23, // 24: kith.v1.CaseDecision.scope:type_name -> kith.v1.HoldScope
-	4,  // 25: kith.v1.CaseDecision.sanction:type_name -> kith.v1.Sanction.Kind
-	2,  // 26: kith.v1.CaseDecision.rule:type_name -> kith.v1.Case.Reason
-	0,  // 27: kith.v1.CaseQueued.kind:type_name -> kith.v1.Case.Kind
-	18, // 28: kith.v1.CaseQueued.queue:type_name -> kith.v1.StaffMember.Role
-	18, // 29: kith.v1.CaseDeadlineAlert.queue:type_name -> kith.v1.StaffMember.Role
-	8,  // 30: kith.v1.CaseDeadlineAlert.level:type_name -> kith.v1.CaseDeadlineAlert.Level
-	31, // [31:31] is the sub-list for method output_type
-	31, // [31:31] is the sub-list for method input_type
-	31, // [31:31] is the sub-list for extension type_name
-	31, // [31:31] is the sub-list for extension extendee
-	0,  // [0:31] is the sub-list for field type_name
+	22, // 23: kith.v1.CaseDecision.incident:type_name -> kith.v1.IncidentNotice
+	23, // 24: kith.v1.CaseDecision.correction:type_name -> kith.v1.ProfileCorrection
+	24, // 25: kith.v1.CaseDecision.scope:type_name -> kith.v1.HoldScope
+	4,  // 26: kith.v1.CaseDecision.sanction:type_name -> kith.v1.Sanction.Kind
+	2,  // 27: kith.v1.CaseDecision.rule:type_name -> kith.v1.Case.Reason
+	0,  // 28: kith.v1.CaseQueued.kind:type_name -> kith.v1.Case.Kind
+	18, // 29: kith.v1.CaseQueued.queue:type_name -> kith.v1.StaffMember.Role
+	18, // 30: kith.v1.CaseDeadlineAlert.queue:type_name -> kith.v1.StaffMember.Role
+	8,  // 31: kith.v1.CaseDeadlineAlert.level:type_name -> kith.v1.CaseDeadlineAlert.Level
+	32, // [32:32] is the sub-list for method output_type
+	32, // [32:32] is the sub-list for method input_type
+	32, // [32:32] is the sub-list for extension type_name
+	32, // [32:32] is the sub-list for extension extendee
+	0,  // [0:32] is the sub-list for field type_name
 }
 
 func init() { file_actors_trust_trust_proto_init() }
@@ -2031,6 +2042,7 @@ func file_actors_trust_trust_proto_init() {
 		return
 	}
 	file_actors_feature_messages_messages_proto_init()
+	file_actors_feature_servicemessages_servicemessages_proto_init()
 	file_actors_feature_rights_holds_proto_init()
 	file_actors_feature_rights_rights_proto_init()
 	file_actors_feature_staff_staff_proto_init()

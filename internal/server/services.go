@@ -66,6 +66,7 @@ func (n *Node) listServices(clockRight bool) []service {
 		n.fileService(),
 		n.holdService(),
 		n.pushService(),
+		n.mailerService(),
 		{Mount: n.mountMailbox},
 		n.assistantService(),
 		n.translationService(),

@@ -1,6 +1,7 @@
 // The decision form of each outcome. The server decides which outcomes a case offers.
 
 import type { ComponentType } from 'preact';
+import { notifyForm } from '../service/incidents.tsx';
 import { CorrectAgeFields, EraseUnderageFields, RestoreAccessFields } from '../account-cases/forms.tsx';
 import type { Case, CaseDecision, CaseDecisionOutcome } from '../api/types.gen.ts';
 import { sanctionForm } from '../sanctions/decision.tsx';
@@ -43,5 +44,5 @@ export const outcomes: Partial<Record<CaseDecisionOutcome, OutcomeForm>> = {
   },
   DISCLOSE: { key: 'i', destructive: true, Fields: rights.Effect },
 
-  NOTIFY: { key: 'b' },
+  NOTIFY: { key: 'b', ...notifyForm },
 };
