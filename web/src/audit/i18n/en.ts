@@ -41,7 +41,6 @@ export const en = {
     SYSTEM: 'System',
   },
   actions: {
-    'service_message.count': 'Counted the recipients of a service message',
     'case.open': 'Opened a case',
     'case.read': 'Viewed a case',
     'case.note': 'Added a note',

@@ -42,7 +42,6 @@ export const ru: Strings = {
     SYSTEM: 'Система',
   },
   actions: {
-    'service_message.count': 'Подсчёт получателей служебного сообщения',
     'case.open': 'Обращение открыто',
     'case.read': 'Обращение просмотрено',
     'case.note': 'Добавлена заметка',

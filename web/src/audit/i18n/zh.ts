@@ -41,7 +41,6 @@ export const zh: Strings = {
     SYSTEM: '系统',
   },
   actions: {
-    'service_message.count': '统计服务消息接收人数',
     'case.open': '创建了工单',
     'case.read': '查看了工单',
     'case.note': '添加了备注',
