@@ -58,7 +58,7 @@ async function bureau(fixture) {
         new Promise((resolve) => {
           // The menus know what the server offers.
           indexedDB.open('kith/demo/ann').onsuccess = ({ target: { result: db } }) => {
-            db.transaction('rows').objectStore('rows').get('mine:purposes').onsuccess = ({ target }) => {
+            db.transaction('rows').objectStore('rows').get('mine:consents').onsuccess = ({ target }) => {
               db.close();
               resolve(Boolean(target.result?.length));
             };

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"encoding/json"
 
 	"kith/actors/entity"
@@ -14,7 +15,7 @@ type DiagnosticTotals func(tenant entity.Tenant, days uint32) (*pb.DiagnosticTot
 // diagnosticsRequest is the body of POST /admin/diagnostics.
 type diagnosticsRequest struct {
 	tenantRequest
-	Days uint32 `json:"days"`
+	Days uint32 `json:"days"` // defaults to 1, which is today
 }
 
 // diagnostics returns the crash and usage counts. They are not personal data, so access is not audited.
@@ -23,7 +24,7 @@ func (c *Console) diagnostics(operator string, req diagnosticsRequest) (json.Raw
 	if err != nil {
 		return nil, err
 	}
-	totals, err := c.Diagnostics(t.number, req.Days)
+	totals, err := c.Diagnostics(t.number, cmp.Or(req.Days, 1))
 	if err != nil {
 		return nil, err
 	}
