@@ -55,6 +55,7 @@ var Feature = entity.Feature{Name: "signin", Parts: []entity.Part{
 	entity.Command(storeCredential),
 	entity.Command(remove),
 	entity.Command(nameLost),
+	entity.After(deleteEmailOnCredentialsChanged),
 	entity.After(onAccountErased),
 	entity.Before(beforeClaimName),
 	entity.Before(beforeDropName),
@@ -70,7 +71,7 @@ var Feature = entity.Feature{Name: "signin", Parts: []entity.Part{
 	entity.Command(finishReclaim),
 	entity.Command(rejectReclaim),
 
-	trust.DefineOutcome(pb.CaseDecision_RESTORE_ACCESS, restoreAccessOutcome),
+	trust.DefineOutcome(pb.CaseDecision_RESTORE_ACCESS, restoreAccessOutcome()),
 	entity.Query(hasLoginName),
 	entity.Command(moveLoginName),
 	entity.Command(restoreAccess),

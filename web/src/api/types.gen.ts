@@ -182,25 +182,6 @@ export interface Methods {
    */
   'Albums.Remove': [RemoveAlbumItemRequest, RemoveAlbumItemResponse];
   /**
-   * RequestRemoval asks for an item to be removed because the caller appears in it. Any user who can see
-   * the item can ask once (`removal_already_requested`). The uploader and the moderators receive an
-   * anonymous notice, and respond with Remove or DeclineRemoval. The caller is notified of the result.
-   *
-   * The item is hidden while the request is pending, and is removed if no one responds within
-   * `removal_request_timeout`. To limit abuse, requests can hide at most:
-   * - a quarter of an album
-   * - a quarter of one uploader's items, or 5 if that is more
-   * - 5 items per requester
-   *
-   * Beyond these limits, the item stays visible unless a user removes it.
-   */
-  'Albums.RequestRemoval': [RequestRemovalRequest, RequestRemovalResponse];
-  /**
-   * DeclineRemoval declines all pending removal requests for an item and makes it visible again. Only the
-   * uploader and moderators can call it.
-   */
-  'Albums.DeclineRemoval': [DeclineRemovalRequest, DeclineRemovalResponse];
-  /**
    * List returns the available assistants and the caller's remaining quota of questions
    * (`assistant_questions_per_day`).
    */
@@ -277,6 +258,26 @@ export interface Methods {
    * `kith audit verify` later. It requires the AUDITOR role or a server key.
    */
   'Audit.Checkpoint': [AuditCheckpointRequest, AuditCheckpointResponse];
+  /**
+   * Send starts a delivery in the background, and returns its ID. Poll Get for its progress. Incident notices
+   * need a second approver, so they are sent with Cases.Decide instead.
+   */
+  'ServiceMessages.Send': [SendServiceMessageRequest, SendServiceMessageResponse];
+  /** Get returns a service message or a dry run, with its progress. */
+  'ServiceMessages.Get': [GetServiceMessageRequest, GetServiceMessageResponse];
+  /** List returns service messages, newest first. It omits dry runs, so a page can be short. */
+  'ServiceMessages.List': [ListServiceMessagesRequest, ListServiceMessagesResponse];
+  /** Cancel stops a delivery. Users who already have the message keep it. An incident notice cannot be canceled. */
+  'ServiceMessages.Cancel': [CancelServiceMessageRequest, CancelServiceMessageResponse];
+  /** GetSettings returns the caller's survey setting. Marketing depends on the consent `marketing` instead. */
+  'ServiceMessages.GetSettings': [GetServiceSettingsRequest, GetServiceSettingsResponse];
+  /** SetSettings opts the caller out of surveys, or back in. */
+  'ServiceMessages.SetSettings': [SetServiceSettingsRequest, SetServiceSettingsResponse];
+  /**
+   * SecurityNotices returns the caller's latest security and incident notices, newest first. Unlike the chat,
+   * it is available to suspended users.
+   */
+  'ServiceMessages.SecurityNotices': [SecurityNoticesRequest, SecurityNoticesResponse];
   /** GetRestriction returns whether the processing of the caller's data is restricted at their request. */
   'DataRights.GetRestriction': [GetProcessingRestrictionRequest, GetProcessingRestrictionResponse];
   /** EndRestriction ends the restriction, if there is one. It does not restore the withdrawn consents. */
@@ -1971,6 +1972,10 @@ export type Query =
   | 'Audit.List'
   | 'Audit.Mine'
   | 'Audit.Checkpoint'
+  | 'ServiceMessages.Get'
+  | 'ServiceMessages.List'
+  | 'ServiceMessages.GetSettings'
+  | 'ServiceMessages.SecurityNotices'
   | 'DataRights.GetRestriction'
   | 'Users.Get'
   | 'Favourites.List'
@@ -2120,6 +2125,9 @@ export interface Events {
   StaffRolesChanged: StaffRolesChanged;
   StaffAlerted: StaffAlerted;
   AuditCheckpointSigned: AuditCheckpointSigned;
+  IncidentPublished: IncidentPublished;
+  ServiceSettingsChanged: ServiceSettingsChanged;
+  SecurityEmailDue: SecurityEmailDue;
   DataCopyRequested: DataCopyRequested;
   ProcessingRestrictionChanged: ProcessingRestrictionChanged;
   CaseQueued: CaseQueued;
@@ -2467,7 +2475,9 @@ export type ConversationType =
   /** A live chat whose messages are not stored. */
   | 'ROOM'
   /** A user's saved messages. That user is the only member. */
-  | 'SAVED';
+  | 'SAVED'
+  /** The operator's messages to one user. It is read-only, and clients must mark it as verified. */
+  | 'SERVICE';
 
 /** Visibility controls what non-members can see of a tribe. */
 export type ConversationVisibility =
@@ -3482,10 +3492,8 @@ export interface AlbumView {
   preview?: AlbumItemView[];
   /** Whether the caller can add items. */
   may_add?: boolean;
-  /** The number of items with a removal request that the caller can decide. */
+  /** The number of hidden items that the caller uploaded or moderates. */
   pending_removal?: number;
-  /** The caller's removal requests in this album. */
-  removal_requests?: OwnRemovalRequest[];
   /**
    * Whether the album appears on the tribe's public web pages when those are enabled. Clients should warn
    * users about this before they add items.
@@ -3503,22 +3511,7 @@ export interface AlbumItemView {
   /** Unix milliseconds. */
   at?: number;
   may_remove?: boolean;
-  /**
-   * When the pending removal request expires, in Unix milliseconds. Zero if there is no request or the
-   * caller cannot decide it.
-   */
-  removal_deadline?: number;
-  /** Whether the request hides the item. A hidden item is removed at the deadline. */
-  hidden?: boolean;
-}
-
-/** An OwnRemovalRequest is the status of a removal request that the caller made. */
-export interface OwnRemovalRequest {
-  item_id?: number;
-  state?: RemovalRequestState;
-  /** Unix milliseconds. */
-  at?: number;
-  /** Whether the item is hidden while the request is pending. */
+  /** Whether a removal request hides the item from everyone but its uploader and moderators. */
   hidden?: boolean;
 }
 
@@ -3590,7 +3583,7 @@ export interface AlbumItemsRequest {
   cursor?: string;
   /** The page size. The default and maximum is 60. */
   limit?: number;
-  /** Returns only items with a removal request that the caller can decide. */
+  /** Returns only hidden items that the caller uploaded or moderates. */
   pending_removal?: boolean;
 }
 
@@ -3634,41 +3627,11 @@ export interface RemoveAlbumItemRequest {
 
 export type RemoveAlbumItemResponse = Record<string, never>;
 
-export interface RequestRemovalRequest {
-  conversation_id: number;
-  request_id?: string;
-  seq?: number;
-  item_id?: number;
-}
-
-export interface RequestRemovalResponse {
-  removal_request?: OwnRemovalRequest;
-}
-
-export interface DeclineRemovalRequest {
-  conversation_id: number;
-  request_id?: string;
-  seq?: number;
-  item_id?: number;
-}
-
-export type DeclineRemovalResponse = Record<string, never>;
-
 /** AlbumChanged is sent when an album or its items change. Clients should refetch the album. */
 export interface AlbumChanged {
   /** The seq of the album's post. */
   seq?: number;
 }
-
-export type RemovalRequestState =
-  | 'WAITING'
-  /** A user removed the item. */
-  | 'REMOVED'
-  | 'KEPT'
-  /** The request expired while the item was hidden, so the item was removed. */
-  | 'LAPSED'
-  /** The request expired while the item was visible, so the item was kept. */
-  | 'UNANSWERED';
 
 export type ListAssistantsRequest = Record<string, never>;
 
@@ -4132,6 +4095,179 @@ export interface AuditEntry {
   salt?: string;
 }
 
+/** A ServiceAudience selects the recipients of a message. Set exactly one field. */
+export interface ServiceAudience {
+  /** Up to 1,000 users. Duplicates and IDs without an account are ignored. */
+  user_ids?: string[];
+  /** All accounts that exist when the delivery starts. */
+  everyone?: boolean;
+  /** The accounts that were created by this time, in Unix milliseconds. */
+  existed_at?: number;
+}
+
+/**
+ * An IncidentNotice tells users about a security incident. All four texts are required, and can have up to 950
+ * characters each. They are public, regardless of the audience.
+ */
+export interface IncidentNotice {
+  what_happened?: string;
+  impact?: string;
+  /** What the operator has done. */
+  measures?: string;
+  /** What users can do to reduce their risk. */
+  advice?: string;
+  /** The language of the texts, for their headings: "en" (default), "ru" or "zh". */
+  language?: string;
+  audience?: ServiceAudience;
+}
+
+export interface SendServiceMessageRequest {
+  request_id?: string;
+  category?: ServiceMessageCategory;
+  audience?: ServiceAudience;
+  /** One line of up to 100 characters. It is also the email's subject. */
+  title?: string;
+  /** Plain text of up to 3,900 characters. */
+  text?: string;
+  /** Counts the recipients without sending anything. `title` and `text` are ignored. */
+  dry_run?: boolean;
+}
+
+export interface SendServiceMessageResponse {
+  id?: number;
+}
+
+export interface GetServiceMessageRequest {
+  id?: number;
+}
+
+export interface GetServiceMessageResponse {
+  message?: ServiceMessage;
+}
+
+export interface ListServiceMessagesRequest {
+  /** The cursor from the previous response. Omit it for the first page. */
+  cursor?: string;
+  /** The page size. The tenant's policy sets the default and maximum. */
+  limit?: number;
+}
+
+export interface ListServiceMessagesResponse {
+  messages?: ServiceMessage[];
+  /** The cursor for the next page. Empty on the last page. */
+  cursor?: string;
+  /** The categories that Send accepts. */
+  categories?: ServiceMessageCategory[];
+}
+
+export interface CancelServiceMessageRequest {
+  request_id?: string;
+  id?: number;
+}
+
+export type CancelServiceMessageResponse = Record<string, never>;
+
+export type GetServiceSettingsRequest = Record<string, never>;
+
+export interface GetServiceSettingsResponse {
+  surveys_off?: boolean;
+}
+
+export interface SetServiceSettingsRequest {
+  request_id?: string;
+  surveys_off?: boolean;
+}
+
+export type SetServiceSettingsResponse = Record<string, never>;
+
+export type SecurityNoticesRequest = Record<string, never>;
+
+export interface SecurityNoticesResponse {
+  notices?: SecurityNotice[];
+}
+
+/** IncidentPublished is sent when an incident notice is approved. Only webhooks receive it. */
+export interface IncidentPublished {
+  case_id?: number;
+  /** Pass it to ServiceMessages.Get to follow the delivery. */
+  service_message_id?: number;
+  /** Its audience omits `user_ids`. */
+  notice?: IncidentNotice;
+}
+
+/** ServiceSettingsChanged is sent to the user's devices when they opt out of surveys, or back in. */
+export type ServiceSettingsChanged = Record<string, never>;
+
+/** SecurityEmailDue makes the server email a security notice. Clients can ignore it. */
+export interface SecurityEmailDue {
+  id?: number;
+}
+
+export type ServiceMessageCategory =
+  | 'CATEGORY_UNSPECIFIED'
+  /** Maintenance or product changes. Users can mute the chat. */
+  | 'SERVICE'
+  /** Changes to the terms or the operator. Users can mute the chat. */
+  | 'POLICY'
+  /** Also emailed, pushed despite mutes, and shown to suspended users. */
+  | 'SECURITY'
+  /** Like SECURITY, and also published. */
+  | 'INCIDENT'
+  /** Skips users who have opted out. */
+  | 'SURVEY'
+  /** Reaches only users with the consent `marketing`. */
+  | 'MARKETING';
+
+export type ServiceMessageState =
+  | 'STATE_UNSPECIFIED'
+  | 'SENDING'
+  /** Every recipient's copy is durably queued. Emails can take longer. */
+  | 'DONE'
+  | 'CANCELED';
+
+/** A ServiceMessage is an announcement and the progress of its delivery. All times are Unix milliseconds. */
+export interface ServiceMessage {
+  id?: number;
+  category?: ServiceMessageCategory;
+  state?: ServiceMessageState;
+  /**
+   * The message, whose first line is its title. A message to a list may be personal, so it is removed from this
+   * record when the delivery ends.
+   */
+  text?: Text;
+  dry_run?: boolean;
+  /** The number of distinct `user_ids`, or 0 for other audiences. */
+  listed?: number;
+  /** Accounts that were created later are excluded. */
+  existed_at?: number;
+  started_at?: number;
+  finished_at?: number;
+  /** An estimate of the progress, from 0 to 100. */
+  percent?: number;
+  /** The number of recipients so far. */
+  recipients?: number;
+  /** Users who were skipped because of their survey setting or missing consent. */
+  opted_out?: number;
+  /** Users who were skipped because their data is damaged. Run `kith verify`. */
+  unreadable?: number;
+  /** Recipients who also get an email. */
+  emails?: number;
+  /** Emails that the mail server has accepted. */
+  emails_sent?: number;
+  /** Emails that cannot be delivered, and are not retried. */
+  emails_failed?: number;
+}
+
+/** A SecurityNotice is a user's copy of a security or incident message. It remains if the chat is cleared. */
+export interface SecurityNotice {
+  id?: number;
+  /** The first line is the title. */
+  text?: string;
+  /** Unix milliseconds. */
+  at?: number;
+  email_pending?: boolean;
+}
+
 /** A HoldScope selects the messages and attachments of a copy. Account data is always included. */
 export interface HoldScope {
   /** Up to 100. Empty means all of the user's conversations. */
@@ -4486,6 +4622,8 @@ export interface CaseDecision {
    * receive it. Required except with DISMISS.
    */
   statement?: string;
+  /** With NOTIFY. Its recipients do not receive the statement. */
+  incident?: IncidentNotice;
   /** With CORRECT. */
   correction?: ProfileCorrection;
   /** With HOLD. Omit it to copy all of the user's data. */
@@ -6318,9 +6456,7 @@ export type PostNoticeWhy =
   | 'TOMORROW'
   /** A meetup starts in one hour. */
   | 'IN_AN_HOUR'
-  /** The user's removal request in an album was closed. See Albums.RequestRemoval. */
-  | 'REMOVAL_DECIDED'
-  /** An album has a removal request for the user to decide. */
+  /** A removal request has hidden one of the user's album items. */
   | 'REMOVAL_REQUESTED'
   /** The tribe has a join request for the user to review. */
   | 'ASKED_TO_JOIN'

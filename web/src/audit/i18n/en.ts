@@ -41,6 +41,7 @@ export const en = {
     SYSTEM: 'System',
   },
   actions: {
+    'service_message.count': 'Counted the recipients of a service message',
     'case.open': 'Opened a case',
     'case.read': 'Viewed a case',
     'case.note': 'Added a note',
@@ -54,6 +55,7 @@ export const en = {
     'case.download': 'Downloaded a copy of data',
     'account.restore': 'Restored account access',
     'sanction.lift': 'Lifted a sanction',
+    'service_message.count': 'Counted the recipients of a service message',
     'service_message.send': 'Sent a service message',
     'service_message.cancel': 'Canceled a service message',
     'staff.set': 'Changed staff roles',

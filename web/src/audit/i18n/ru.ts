@@ -42,6 +42,7 @@ export const ru: Strings = {
     SYSTEM: 'Система',
   },
   actions: {
+    'service_message.count': 'Подсчёт получателей служебного сообщения',
     'case.open': 'Обращение открыто',
     'case.read': 'Обращение просмотрено',
     'case.note': 'Добавлена заметка',
@@ -55,6 +56,7 @@ export const ru: Strings = {
     'case.download': 'Скачана копия данных',
     'account.restore': 'Доступ к аккаунту восстановлен',
     'sanction.lift': 'Санкция снята',
+    'service_message.count': 'Подсчитаны получатели служебного сообщения',
     'service_message.send': 'Отправлено служебное сообщение',
     'service_message.cancel': 'Служебное сообщение отменено',
     'staff.set': 'Служебные роли изменены',
