@@ -50,15 +50,7 @@ func TestDemo_IsPopulatedOnce(t *testing.T) {
 		end()
 		built.Run(over)
 
-		reviewer := s.dial(t, ctx, "ann", nil)
-		for queue, want := range map[pb.StaffMember_Role]int{pb.StaffMember_MODERATOR: 3, pb.StaffMember_SUPPORT: 1, pb.StaffMember_PRIVACY: 1} {
-			servertest.Eventually(t, fmt.Sprintf("%d cases in the queue %v", want, queue), func() bool {
-				page := &pb.ListCasesResponse{}
-				must(t, reviewer.Call(ctx, "Cases.List", &pb.ListCasesRequest{Queue: queue}, page))
-				return len(page.Cases) == want
-			})
-		}
-
+		awaitDemoCases(t, ctx, s.dial(t, ctx, "ann", nil))
 		list := &pb.ListDialogsResponse{}
 		must(t, s.dial(t, ctx, "ann", nil).Call(ctx, "Dialogs.List", &pb.ListDialogsRequest{PinnedFirst: true, Totals: true}, list))
 		if again == 1 {
@@ -100,6 +92,17 @@ func TestDemo_IsPopulatedOnce(t *testing.T) {
 		if done, err := s.checkFiles(); err != nil || done.Objects == 0 {
 			t.Errorf("the town has the files %+v, want an image: %v", done, err)
 		}
+	}
+}
+
+func awaitDemoCases(t *testing.T, ctx context.Context, reviewer *client.Client) {
+	t.Helper()
+	for queue, want := range map[pb.StaffMember_Role]int{pb.StaffMember_MODERATOR: 3, pb.StaffMember_SUPPORT: 1, pb.StaffMember_PRIVACY: 1} {
+		servertest.Eventually(t, fmt.Sprintf("%d cases in the queue %v", want, queue), func() bool {
+			page := &pb.ListCasesResponse{}
+			must(t, reviewer.Call(ctx, "Cases.List", &pb.ListCasesRequest{Queue: queue}, page))
+			return len(page.Cases) == want
+		})
 	}
 }
 
