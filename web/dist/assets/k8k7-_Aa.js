@@ -1,1 +1,0 @@
-export{t as download,n as fetchFile,r as freshToken,i as isFinal,a as loadFile,o as onFileGone,s as retryDelay,c as saveBlob,l as signedUrl,u as toFileError,d as useFile}from"./kBk8W8xG.js";

@@ -1,0 +1,1 @@
+export{t as Picker,n as prepare}from"./kCWf7d2R.js";

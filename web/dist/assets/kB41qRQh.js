@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kdI0d-OQ.js","assets/first-LpyG4JL2.js","assets/kXKyaHtl.js","assets/first-CT8e0b6l.css","assets/kDOMMI4h.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kG-Y3kyG.js";import{Ja as n}from"./first-LpyG4JL2.js";var r=await t(t=>e(Object.assign({"./i18n/en.ts":()=>n(()=>import(`./kdI0d-OQ.js`),__vite__mapDeps([0,1,2,3])),"./i18n/ru.ts":()=>n(()=>import(`./kDOMMI4h.js`),__vite__mapDeps([4,1,2,3])),"./i18n/zh.ts":()=>n(()=>import(`./kByNA_BQ.js`),[])}),`./i18n/${t}.ts`,3));export{r as t};

@@ -1,1 +1,0 @@
-import{t as e}from"./kdu4wYot.js";import{t}from"./kCoMQWZx.js";import{Dr as n,ua as r}from"./first-LpyG4JL2.js";var i=({dialog:i})=>n(e,{dialog:i,group:t(i.conversation_id),first:r.value.at===`tribes`?r.value.path[2]:void 0});export{i as TribeMembers};

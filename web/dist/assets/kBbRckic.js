@@ -1,1 +1,0 @@
-export{r as askConsent}from"./kC113pCe.js";

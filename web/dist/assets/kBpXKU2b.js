@@ -1,1 +1,0 @@
-import{pn as e,to as t}from"./first-LpyG4JL2.js";var n=t(()=>!e.value.length||e.value.includes(`listed_page`));export{n as t};

@@ -1,1 +1,0 @@
-import{Sr as e,Vi as t,Xi as n}from"./first-LpyG4JL2.js";import{t as r}from"./kcZ5S_a5.js";var i=t=>e(r.switchAsk,r.switchSays(t.user),r.switchAccount,()=>{n(t).then(e=>e?location.reload():a())});function a(){t.value=r.ended.invalid.title}export{i as askToSwitch,a as refuseLink};

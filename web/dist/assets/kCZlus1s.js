@@ -1,1 +1,0 @@
-export{t as commentMenu,n as copyLink,r as postMenu,i as promptText,a as report,o as sanctions,s as shareMenu,c as withoutToast}from"./kjFFNvpN.js";

@@ -1,1 +1,0 @@
-import{ao as e,io as t,wa as n}from"./first-LpyG4JL2.js";var r=e(void 0);async function i(){let e=await fetch(`/map.json`);if(!e.ok)return;let t=await e.json();r.value=t.tile_url?t:null}t(()=>{n.value&&r.value===void 0&&i().catch(()=>{})});export{r as t};

@@ -1,1 +1,0 @@
-export{t as PersonActions,n as confirmBlock,r as unblock}from"./kBdcsJqN.js";

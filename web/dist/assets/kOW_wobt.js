@@ -1,1 +1,0 @@
-import{Ar as e,do as t,ga as n,ha as r,wa as i}from"./first-LpyG4JL2.js";import{t as a}from"./kDAhMVwx.js";import{n as o}from"./kBMwku3v.js";function s({path:[s,c=``,l]}){let u=i.value&&e.value!==`starting`;return t(()=>{u&&(location.replace(s===`link`?n(`encryption`):r(c)),s===`link`?a(c):o(c,l))},[u,s,c,l]),null}export{s as EncryptionLink};

@@ -1,1 +1,0 @@
-export{o as withReauthentication}from"./kB9W7Raq.js";

@@ -1,0 +1,1 @@
+export{t as MemberTabs}from"./kCAa9RSM.js";
