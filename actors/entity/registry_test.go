@@ -229,10 +229,10 @@ func checkedIn(t *testing.T, pkg string, declare func(*descriptorpb.FileDescript
 // The name of a channel says whose log it is, so no two kinds have the same beginning.
 func TestRegistry_KindsHaveDistinctChannels(t *testing.T) {
 	for _, c := range []struct{ first, second, want string }{
-		{"a:", "b:", ""}, {"a:", "a:", "be unique (other kind: 7)"}, {"a:", "b", `channel prefix "b"`}, {"a:", "b:c:", `channel prefix "b:c:"`}, {"", "", ""},
+		{"a:", "b:", ""}, {"a:", "a:", "be unique (other kind: 70)"}, {"a:", "b", `channel prefix "b"`}, {"a:", "b:c:", `channel prefix "b:c:"`}, {"", "", ""},
 	} {
 		kinds := entity.Feature{Name: "x", Parts: []entity.Part{
-			entity.Kind(7, entity.KindRules{Channel: c.first}), entity.Kind(8, entity.KindRules{Channel: c.second}),
+			entity.Kind(70, entity.KindRules{Channel: c.first}), entity.Kind(80, entity.KindRules{Channel: c.second}),
 		}}
 		_, err := entity.NewIn(Package, Feature(), kinds)
 		if got := fmt.Sprint(err); (err == nil) != (c.want == "") || !strings.Contains(got, c.want) {

@@ -14,7 +14,7 @@ import (
 // their logs in the same way as those of conversations, even if the numbers of the entities
 // are the same. The number of the second kind is too large for its channels to be compact.
 func TestChannel_AnyEntityKind(t *testing.T) {
-	for _, kind := range []pb.Kind{7, 9} {
+	for _, kind := range []pb.Kind{pb.Kind_OUTSIDE, 90} { // No feature has rules for these.
 		more := entity.Feature{Name: "pages", Parts: []entity.Part{entity.Kind(kind, entity.KindRules{Channel: "x:"})}}
 		registry, err := entity.New(slices.Concat(feature.All, []entity.Feature{more})...)
 		if err != nil {

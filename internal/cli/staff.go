@@ -25,7 +25,7 @@ type StaffCmd struct {
 func (StaffCmd) Help() string {
 	return `Examples:
 
-  kith staff add ann admin moderator
+  kith staff add @ann_lee admin moderator
   kith staff remove ann moderator
   kith staff list
 
@@ -52,13 +52,13 @@ type StaffFlags struct {
 type StaffAddCmd struct {
 	StaffFlags
 
-	User  string   `arg:"" help:"User ID."`
+	User  string   `arg:"" help:"A user ID, or a username such as @ann_lee."`
 	Roles []string `arg:"" help:"Roles to add: support, moderator, privacy, auditor, admin."`
 }
 
 // Help returns the detailed help for `kith staff add`.
 func (StaffAddCmd) Help() string {
-	return "Examples:\n\n  kith staff add ann admin moderator\n\nThe user keeps their other roles."
+	return "Examples:\n\n  kith staff add @ann_lee admin moderator\n\nThe user keeps their other roles."
 }
 
 // Run implements `kith staff add`.
@@ -73,7 +73,7 @@ func (c *StaffAddCmd) Execute(out io.Writer) error {
 type StaffRemoveCmd struct {
 	StaffFlags
 
-	User  string   `arg:"" help:"User ID."`
+	User  string   `arg:"" help:"A user ID, or a username such as @ann_lee."`
 	Roles []string `arg:"" optional:"" help:"Roles to remove. Default: all."`
 }
 

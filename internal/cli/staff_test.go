@@ -11,13 +11,14 @@ func TestStaff_AddRemoveAndList(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, t.TempDir())
 	s.OpenDirect(t)
+	s.MustCall(t, "ann", "Profiles.SetUsername", `{"username":"ann_lee"}`, new(any))
 	flags := StaffFlags{AdminFlags: s.adminFlags()}
 	for _, step := range []struct {
 		command interface{ Execute(io.Writer) error }
 		want    string
 	}{
 		{&StaffAddCmd{flags, "ann", []string{"admin", "support"}}, "ann: support, admin\n"},
-		{&StaffAddCmd{flags, "ann", []string{"auditor"}}, "ann: support, auditor, admin\n"},
+		{&StaffAddCmd{flags, "@ann_lee", []string{"auditor"}}, "ann: support, auditor, admin\n"},
 		{&StaffRemoveCmd{flags, "ann", []string{"support"}}, "ann: auditor, admin\n"},
 		{&StaffListCmd{flags}, "USER  ROLES\nann   auditor, admin\n"},
 		{&StaffRemoveCmd{flags, "ann", nil}, "ann: no roles\n"},

@@ -35,6 +35,13 @@ func (o Operator) changeStaff(operator string, req httpapi.ChangeStaffRequest) (
 	if err != nil {
 		return none, err
 	}
+	if name, ok := strings.CutPrefix(req.User, "@"); ok {
+		found, err := operatorCall[*pb.FindNameResponse](o, trust.OperatorCaller(t.Number, operator), &pb.FindNameRequest{Username: name})
+		if err != nil {
+			return none, err
+		}
+		req.User = found.UserId
+	}
 	change := &pb.ChangeStaffRolesRequest{UserId: req.User}
 	if change.Add, err = parseRoles(req.Add); err != nil {
 		return none, err

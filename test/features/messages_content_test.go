@@ -56,7 +56,7 @@ func markedContent(name, value string) *pb.Content {
 func TestMessages_CustomContentIsValidatedEverywhere(t *testing.T) {
 	t.Parallel()
 	c := newUnreadFixture(t, 1, slices.Concat(feature.All, []entity.Feature{gamesFeature})...)
-	who, team := c.members[0], c.team
+	who, team, reported := c.members[0], c.team, c.SignUp("reported")
 	sent := do[*pb.SendResponse](c.server, who, "Messages.Send", &pb.SendRequest{ConversationId: team, Content: pb.TextContent("hello")})
 	later := sent.At + 3_600_000
 	waiting := do[*pb.ScheduleResponse](c.server, who, "Timers.Schedule", &pb.ScheduleRequest{ConversationId: team, Content: pb.TextContent("hello"), At: later})
@@ -74,6 +74,9 @@ func TestMessages_CustomContentIsValidatedEverywhere(t *testing.T) {
 			return &pb.ChangeScheduledRequest{ConversationId: team, Id: waiting.Id, Content: c}
 		},
 		"Rooms.Send": func(c *pb.Content) proto.Message { return &pb.SendToRoomRequest{ConversationId: room, Content: c} },
+		"Reports.Send": func(c *pb.Content) proto.Message {
+			return &pb.SendReportRequest{ConversationId: room, UserId: reported.User, Reason: pb.Case_SPAM, RoomMessage: c}
+		},
 		"Dialogs.SetDraft": func(c *pb.Content) proto.Message {
 			if c.GetText() == nil {
 				return nil // A draft is a text.

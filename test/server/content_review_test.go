@@ -34,7 +34,9 @@ func TestContentReview_OpensCases(t *testing.T) {
 	s.clientFor(t, "ann").call("Messages.Edit", `{"conversation_id":%s,"seq":%d,"content":{"text":{"text":"F4ke passports for sale"}}}`, chat, seq)
 
 	key := httpClient{t, s.HTTPURL(), bearer(s.runKey(t, httpapi.KeysRequest{Create: "app", Scopes: []string{"moderate"}}, ""))}
-	var queue struct{ Cases []struct{ Reason, Subject string } }
+	var queue struct {
+		Cases []struct{ Reason, Subject string }
+	}
 	servertest.Eventually(t, "two cases", func() bool {
 		must(t, json.Unmarshal([]byte(key.call("Cases.List", `{"queue":"MODERATOR"}`).Text), &queue))
 		return len(queue.Cases) >= 2

@@ -47,7 +47,7 @@ func TestSanctions_LimitAppliesOnEveryTransport(t *testing.T) {
 	connect("tcp://" + s.Socket.Addr(socket.Stream).String())
 	wantEverywhere(403, "account_limited")
 
-	_, err = s.CallAs(eve, "Sanctions.MarkLifted", &pb.MarkSanctionLiftedRequest{DismissedCaseId: 1})
+	_, err = s.CallAs(eve, "Sanctions.MarkLifted", &pb.MarkSanctionLiftedRequest{ClosedCaseId: 1})
 	must(t, err)
 	wantEverywhere(200, "")
 }

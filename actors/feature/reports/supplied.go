@@ -41,9 +41,11 @@ func validateDecrypted(messages []*pb.DecryptedMessage) error {
 
 func roomMessageReport(tx *entity.Tx, req *pb.SendReportRequest) (*pb.FileReportRequest, error) {
 	room := entity.AskOptional[*pb.QuoteReportedResponse](tx, &pb.QuoteReportedRequest{ConversationId: req.ConversationId})
-	switch {
+	switch err := conversation.ValidateContent(tx, req.RoomMessage); {
 	case room.GetReport().GetSubject().GetType() != pb.CaseSubject_ROOM:
 		return nil, conversation.ErrRoomNotFound
+	case err != nil:
+		return nil, err
 	case !isAcceptable(tx, req.RoomMessage):
 		return nil, entity.ErrFieldInvalid.With("room_message", "must be valid content without files")
 	}

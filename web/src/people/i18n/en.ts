@@ -122,7 +122,6 @@ export const en = {
     FAKE: 'Warning: this user is impersonating someone else.',
   },
 
-
   ownName: (name: string) => `Profile name: ${name}`,
   leaveTheirs: (n: number) =>
     n === 1 ? 'Also leave the group they added you to' : `Also leave the ${n} groups they added you to`,

@@ -104,7 +104,6 @@ export const zh: Strings = {
     FAKE: '警告：该用户冒充他人。',
   },
 
-
   ownName: (name) => `昵称：${name}`,
   leaveTheirs: (n) => `同时退出对方把你加入的 ${n} 个群组`,
   blockAsk: (name) => `屏蔽${name}？`,
