@@ -1412,6 +1412,94 @@ func (*StopReclaimResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{25}
 }
 
+type FindUserByAddressRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Address       string                 `protobuf:"bytes,1,opt,name=address,proto3" json:"address,omitempty"` // An email address, or a phone number with its country code.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FindUserByAddressRequest) Reset() {
+	*x = FindUserByAddressRequest{}
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[26]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FindUserByAddressRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FindUserByAddressRequest) ProtoMessage() {}
+
+func (x *FindUserByAddressRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[26]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FindUserByAddressRequest.ProtoReflect.Descriptor instead.
+func (*FindUserByAddressRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{26}
+}
+
+func (x *FindUserByAddressRequest) GetAddress() string {
+	if x != nil {
+		return x.Address
+	}
+	return ""
+}
+
+type FindUserByAddressResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"` // Empty if no user signs in with the address.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FindUserByAddressResponse) Reset() {
+	*x = FindUserByAddressResponse{}
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[27]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FindUserByAddressResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FindUserByAddressResponse) ProtoMessage() {}
+
+func (x *FindUserByAddressResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[27]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FindUserByAddressResponse.ProtoReflect.Descriptor instead.
+func (*FindUserByAddressResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{27}
+}
+
+func (x *FindUserByAddressResponse) GetUserId() string {
+	if x != nil {
+		return x.UserId
+	}
+	return ""
+}
+
 type SecurityLogRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Cursor        string                 `protobuf:"bytes,1,opt,name=cursor,proto3" json:"cursor,omitempty"`
@@ -1422,7 +1510,7 @@ type SecurityLogRequest struct {
 
 func (x *SecurityLogRequest) Reset() {
 	*x = SecurityLogRequest{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[26]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1434,7 +1522,7 @@ func (x *SecurityLogRequest) String() string {
 func (*SecurityLogRequest) ProtoMessage() {}
 
 func (x *SecurityLogRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[26]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1447,7 +1535,7 @@ func (x *SecurityLogRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SecurityLogRequest.ProtoReflect.Descriptor instead.
 func (*SecurityLogRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *SecurityLogRequest) GetCursor() string {
@@ -1474,7 +1562,7 @@ type SecurityLogResponse struct {
 
 func (x *SecurityLogResponse) Reset() {
 	*x = SecurityLogResponse{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[27]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1486,7 +1574,7 @@ func (x *SecurityLogResponse) String() string {
 func (*SecurityLogResponse) ProtoMessage() {}
 
 func (x *SecurityLogResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[27]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1499,7 +1587,7 @@ func (x *SecurityLogResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SecurityLogResponse.ProtoReflect.Descriptor instead.
 func (*SecurityLogResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *SecurityLogResponse) GetEntries() []*SecurityEntry {
@@ -1527,7 +1615,7 @@ type CredentialsChanged struct {
 
 func (x *CredentialsChanged) Reset() {
 	*x = CredentialsChanged{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[28]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1539,7 +1627,7 @@ func (x *CredentialsChanged) String() string {
 func (*CredentialsChanged) ProtoMessage() {}
 
 func (x *CredentialsChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[28]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1552,7 +1640,7 @@ func (x *CredentialsChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CredentialsChanged.ProtoReflect.Descriptor instead.
 func (*CredentialsChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *CredentialsChanged) GetWhat() SecurityEntry_What {
@@ -1575,7 +1663,7 @@ type SignedIn struct {
 
 func (x *SignedIn) Reset() {
 	*x = SignedIn{}
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[29]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1587,7 +1675,7 @@ func (x *SignedIn) String() string {
 func (*SignedIn) ProtoMessage() {}
 
 func (x *SignedIn) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_credentials_proto_msgTypes[29]
+	mi := &file_actors_feature_signin_credentials_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1600,7 +1688,7 @@ func (x *SignedIn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignedIn.ProtoReflect.Descriptor instead.
 func (*SignedIn) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *SignedIn) GetDeviceId() string {
@@ -1723,7 +1811,11 @@ const file_actors_feature_signin_credentials_proto_rawDesc = "" +
 	"\x12StopReclaimRequest\x12$\n" +
 	"\x05proof\x18\x01 \x01(\v2\x0e.kith.v1.ProofR\x05proof\x129\n" +
 	"\finstallation\x18\x02 \x01(\v2\x15.kith.v1.InstallationR\finstallation\"\x15\n" +
-	"\x13StopReclaimResponse\"B\n" +
+	"\x13StopReclaimResponse\"4\n" +
+	"\x18FindUserByAddressRequest\x12\x18\n" +
+	"\aaddress\x18\x01 \x01(\tR\aaddress\"4\n" +
+	"\x19FindUserByAddressResponse\x12\x17\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\"B\n" +
 	"\x12SecurityLogRequest\x12\x16\n" +
 	"\x06cursor\x18\x01 \x01(\tR\x06cursor\x12\x14\n" +
 	"\x05limit\x18\x02 \x01(\rR\x05limit\"_\n" +
@@ -1736,7 +1828,7 @@ const file_actors_feature_signin_credentials_proto_rawDesc = "" +
 	"\tdevice_id\x18\x01 \x01(\tR\bdeviceId\x12\x14\n" +
 	"\x05model\x18\x02 \x01(\tR\x05model\x12\x0e\n" +
 	"\x02os\x18\x03 \x01(\tR\x02os\x12\x10\n" +
-	"\x03app\x18\x04 \x01(\tR\x03app:\v\x92\xb5\x18\a\b\xd1\x03\x10\x02\x18\x012\xb7\b\n" +
+	"\x03app\x18\x04 \x01(\tR\x03app:\v\x92\xb5\x18\a\b\xd1\x03\x10\x02\x18\x012\x94\t\n" +
 	"\vCredentials\x12\\\n" +
 	"\x04List\x12\x1f.kith.v1.ListCredentialsRequest\x1a .kith.v1.ListCredentialsResponse\"\x11\x8a\xb5\x18\n" +
 	"\b\x01@\x01H\x01P\x01x\x06\x90\x02\x01\x12\\\n" +
@@ -1756,7 +1848,8 @@ const file_actors_feature_signin_credentials_proto_rawDesc = "" +
 	"\bSetReset\x12\x18.kith.v1.SetResetRequest\x1a\x19.kith.v1.SetResetResponse\"\x10\x8a\xb5\x18\f\b\x010\x01@\x01H\x01P\x01x\x06\x12`\n" +
 	"\rStopNewNumber\x12\x1d.kith.v1.StopNewNumberRequest\x1a\x1e.kith.v1.StopNewNumberResponse\"\x10\x8a\xb5\x18\f\b\x010\x01@\x01H\x01P\x01x\x06\x12X\n" +
 	"\vStopReclaim\x12\x1b.kith.v1.StopReclaimRequest\x1a\x1c.kith.v1.StopReclaimResponse\"\x0e\x8a\xb5\x18\n" +
-	"@\x01H\x01P\x01`\x01x\x06\x12Q\n" +
+	"@\x01H\x01P\x01`\x01x\x06\x12[\n" +
+	"\bFindUser\x12!.kith.v1.FindUserByAddressRequest\x1a\".kith.v1.FindUserByAddressResponse\"\b\x8a\xb5\x18\x04@\x01`\x01\x12Q\n" +
 	"\x03Log\x12\x1b.kith.v1.SecurityLogRequest\x1a\x1c.kith.v1.SecurityLogResponse\"\x0f\x8a\xb5\x18\b\b\x01@\x01P\x01x\x06\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
@@ -1771,43 +1864,45 @@ func file_actors_feature_signin_credentials_proto_rawDescGZIP() []byte {
 	return file_actors_feature_signin_credentials_proto_rawDescData
 }
 
-var file_actors_feature_signin_credentials_proto_msgTypes = make([]protoimpl.MessageInfo, 30)
+var file_actors_feature_signin_credentials_proto_msgTypes = make([]protoimpl.MessageInfo, 32)
 var file_actors_feature_signin_credentials_proto_goTypes = []any{
-	(*ListCredentialsRequest)(nil),   // 0: kith.v1.ListCredentialsRequest
-	(*ListCredentialsResponse)(nil),  // 1: kith.v1.ListCredentialsResponse
-	(*FormerCredentialItem)(nil),     // 2: kith.v1.FormerCredentialItem
-	(*ReclaimItem)(nil),              // 3: kith.v1.ReclaimItem
-	(*CredentialItem)(nil),           // 4: kith.v1.CredentialItem
-	(*UnusualSignIn)(nil),            // 5: kith.v1.UnusualSignIn
-	(*ConfirmIdentityRequest)(nil),   // 6: kith.v1.ConfirmIdentityRequest
-	(*ConfirmIdentityResponse)(nil),  // 7: kith.v1.ConfirmIdentityResponse
-	(*AddCredentialRequest)(nil),     // 8: kith.v1.AddCredentialRequest
-	(*AddCredentialResponse)(nil),    // 9: kith.v1.AddCredentialResponse
-	(*NewPasskeyRequest)(nil),        // 10: kith.v1.NewPasskeyRequest
-	(*NewPasskeyResponse)(nil),       // 11: kith.v1.NewPasskeyResponse
-	(*SetPasswordRequest)(nil),       // 12: kith.v1.SetPasswordRequest
-	(*SetPasswordResponse)(nil),      // 13: kith.v1.SetPasswordResponse
-	(*RemoveCredentialRequest)(nil),  // 14: kith.v1.RemoveCredentialRequest
-	(*RemoveCredentialResponse)(nil), // 15: kith.v1.RemoveCredentialResponse
-	(*ShowLinkRequest)(nil),          // 16: kith.v1.ShowLinkRequest
-	(*ShowLinkResponse)(nil),         // 17: kith.v1.ShowLinkResponse
-	(*RecognizeDeviceRequest)(nil),   // 18: kith.v1.RecognizeDeviceRequest
-	(*RecognizeDeviceResponse)(nil),  // 19: kith.v1.RecognizeDeviceResponse
-	(*SetResetRequest)(nil),          // 20: kith.v1.SetResetRequest
-	(*SetResetResponse)(nil),         // 21: kith.v1.SetResetResponse
-	(*StopNewNumberRequest)(nil),     // 22: kith.v1.StopNewNumberRequest
-	(*StopNewNumberResponse)(nil),    // 23: kith.v1.StopNewNumberResponse
-	(*StopReclaimRequest)(nil),       // 24: kith.v1.StopReclaimRequest
-	(*StopReclaimResponse)(nil),      // 25: kith.v1.StopReclaimResponse
-	(*SecurityLogRequest)(nil),       // 26: kith.v1.SecurityLogRequest
-	(*SecurityLogResponse)(nil),      // 27: kith.v1.SecurityLogResponse
-	(*CredentialsChanged)(nil),       // 28: kith.v1.CredentialsChanged
-	(*SignedIn)(nil),                 // 29: kith.v1.SignedIn
-	(Credential_Method)(0),           // 30: kith.v1.Credential.Method
-	(*SecurityEntry)(nil),            // 31: kith.v1.SecurityEntry
-	(*Proof)(nil),                    // 32: kith.v1.Proof
-	(*Installation)(nil),             // 33: kith.v1.Installation
-	(SecurityEntry_What)(0),          // 34: kith.v1.SecurityEntry.What
+	(*ListCredentialsRequest)(nil),    // 0: kith.v1.ListCredentialsRequest
+	(*ListCredentialsResponse)(nil),   // 1: kith.v1.ListCredentialsResponse
+	(*FormerCredentialItem)(nil),      // 2: kith.v1.FormerCredentialItem
+	(*ReclaimItem)(nil),               // 3: kith.v1.ReclaimItem
+	(*CredentialItem)(nil),            // 4: kith.v1.CredentialItem
+	(*UnusualSignIn)(nil),             // 5: kith.v1.UnusualSignIn
+	(*ConfirmIdentityRequest)(nil),    // 6: kith.v1.ConfirmIdentityRequest
+	(*ConfirmIdentityResponse)(nil),   // 7: kith.v1.ConfirmIdentityResponse
+	(*AddCredentialRequest)(nil),      // 8: kith.v1.AddCredentialRequest
+	(*AddCredentialResponse)(nil),     // 9: kith.v1.AddCredentialResponse
+	(*NewPasskeyRequest)(nil),         // 10: kith.v1.NewPasskeyRequest
+	(*NewPasskeyResponse)(nil),        // 11: kith.v1.NewPasskeyResponse
+	(*SetPasswordRequest)(nil),        // 12: kith.v1.SetPasswordRequest
+	(*SetPasswordResponse)(nil),       // 13: kith.v1.SetPasswordResponse
+	(*RemoveCredentialRequest)(nil),   // 14: kith.v1.RemoveCredentialRequest
+	(*RemoveCredentialResponse)(nil),  // 15: kith.v1.RemoveCredentialResponse
+	(*ShowLinkRequest)(nil),           // 16: kith.v1.ShowLinkRequest
+	(*ShowLinkResponse)(nil),          // 17: kith.v1.ShowLinkResponse
+	(*RecognizeDeviceRequest)(nil),    // 18: kith.v1.RecognizeDeviceRequest
+	(*RecognizeDeviceResponse)(nil),   // 19: kith.v1.RecognizeDeviceResponse
+	(*SetResetRequest)(nil),           // 20: kith.v1.SetResetRequest
+	(*SetResetResponse)(nil),          // 21: kith.v1.SetResetResponse
+	(*StopNewNumberRequest)(nil),      // 22: kith.v1.StopNewNumberRequest
+	(*StopNewNumberResponse)(nil),     // 23: kith.v1.StopNewNumberResponse
+	(*StopReclaimRequest)(nil),        // 24: kith.v1.StopReclaimRequest
+	(*StopReclaimResponse)(nil),       // 25: kith.v1.StopReclaimResponse
+	(*FindUserByAddressRequest)(nil),  // 26: kith.v1.FindUserByAddressRequest
+	(*FindUserByAddressResponse)(nil), // 27: kith.v1.FindUserByAddressResponse
+	(*SecurityLogRequest)(nil),        // 28: kith.v1.SecurityLogRequest
+	(*SecurityLogResponse)(nil),       // 29: kith.v1.SecurityLogResponse
+	(*CredentialsChanged)(nil),        // 30: kith.v1.CredentialsChanged
+	(*SignedIn)(nil),                  // 31: kith.v1.SignedIn
+	(Credential_Method)(0),            // 32: kith.v1.Credential.Method
+	(*SecurityEntry)(nil),             // 33: kith.v1.SecurityEntry
+	(*Proof)(nil),                     // 34: kith.v1.Proof
+	(*Installation)(nil),              // 35: kith.v1.Installation
+	(SecurityEntry_What)(0),           // 36: kith.v1.SecurityEntry.What
 }
 var file_actors_feature_signin_credentials_proto_depIdxs = []int32{
 	4,  // 0: kith.v1.ListCredentialsResponse.credentials:type_name -> kith.v1.CredentialItem
@@ -1816,16 +1911,16 @@ var file_actors_feature_signin_credentials_proto_depIdxs = []int32{
 	2,  // 3: kith.v1.ListCredentialsResponse.former:type_name -> kith.v1.FormerCredentialItem
 	4,  // 4: kith.v1.ListCredentialsResponse.anchor:type_name -> kith.v1.CredentialItem
 	3,  // 5: kith.v1.ListCredentialsResponse.reclaim:type_name -> kith.v1.ReclaimItem
-	30, // 6: kith.v1.CredentialItem.method:type_name -> kith.v1.Credential.Method
-	31, // 7: kith.v1.UnusualSignIn.entry:type_name -> kith.v1.SecurityEntry
-	32, // 8: kith.v1.ConfirmIdentityRequest.proof:type_name -> kith.v1.Proof
-	33, // 9: kith.v1.ConfirmIdentityRequest.installation:type_name -> kith.v1.Installation
-	32, // 10: kith.v1.AddCredentialRequest.proof:type_name -> kith.v1.Proof
-	33, // 11: kith.v1.AddCredentialRequest.installation:type_name -> kith.v1.Installation
-	32, // 12: kith.v1.StopReclaimRequest.proof:type_name -> kith.v1.Proof
-	33, // 13: kith.v1.StopReclaimRequest.installation:type_name -> kith.v1.Installation
-	31, // 14: kith.v1.SecurityLogResponse.entries:type_name -> kith.v1.SecurityEntry
-	34, // 15: kith.v1.CredentialsChanged.what:type_name -> kith.v1.SecurityEntry.What
+	32, // 6: kith.v1.CredentialItem.method:type_name -> kith.v1.Credential.Method
+	33, // 7: kith.v1.UnusualSignIn.entry:type_name -> kith.v1.SecurityEntry
+	34, // 8: kith.v1.ConfirmIdentityRequest.proof:type_name -> kith.v1.Proof
+	35, // 9: kith.v1.ConfirmIdentityRequest.installation:type_name -> kith.v1.Installation
+	34, // 10: kith.v1.AddCredentialRequest.proof:type_name -> kith.v1.Proof
+	35, // 11: kith.v1.AddCredentialRequest.installation:type_name -> kith.v1.Installation
+	34, // 12: kith.v1.StopReclaimRequest.proof:type_name -> kith.v1.Proof
+	35, // 13: kith.v1.StopReclaimRequest.installation:type_name -> kith.v1.Installation
+	33, // 14: kith.v1.SecurityLogResponse.entries:type_name -> kith.v1.SecurityEntry
+	36, // 15: kith.v1.CredentialsChanged.what:type_name -> kith.v1.SecurityEntry.What
 	0,  // 16: kith.v1.Credentials.List:input_type -> kith.v1.ListCredentialsRequest
 	6,  // 17: kith.v1.Credentials.Confirm:input_type -> kith.v1.ConfirmIdentityRequest
 	8,  // 18: kith.v1.Credentials.Add:input_type -> kith.v1.AddCredentialRequest
@@ -1837,21 +1932,23 @@ var file_actors_feature_signin_credentials_proto_depIdxs = []int32{
 	20, // 24: kith.v1.Credentials.SetReset:input_type -> kith.v1.SetResetRequest
 	22, // 25: kith.v1.Credentials.StopNewNumber:input_type -> kith.v1.StopNewNumberRequest
 	24, // 26: kith.v1.Credentials.StopReclaim:input_type -> kith.v1.StopReclaimRequest
-	26, // 27: kith.v1.Credentials.Log:input_type -> kith.v1.SecurityLogRequest
-	1,  // 28: kith.v1.Credentials.List:output_type -> kith.v1.ListCredentialsResponse
-	7,  // 29: kith.v1.Credentials.Confirm:output_type -> kith.v1.ConfirmIdentityResponse
-	9,  // 30: kith.v1.Credentials.Add:output_type -> kith.v1.AddCredentialResponse
-	11, // 31: kith.v1.Credentials.NewPasskey:output_type -> kith.v1.NewPasskeyResponse
-	13, // 32: kith.v1.Credentials.SetPassword:output_type -> kith.v1.SetPasswordResponse
-	15, // 33: kith.v1.Credentials.Remove:output_type -> kith.v1.RemoveCredentialResponse
-	17, // 34: kith.v1.Credentials.ShowLink:output_type -> kith.v1.ShowLinkResponse
-	19, // 35: kith.v1.Credentials.Recognize:output_type -> kith.v1.RecognizeDeviceResponse
-	21, // 36: kith.v1.Credentials.SetReset:output_type -> kith.v1.SetResetResponse
-	23, // 37: kith.v1.Credentials.StopNewNumber:output_type -> kith.v1.StopNewNumberResponse
-	25, // 38: kith.v1.Credentials.StopReclaim:output_type -> kith.v1.StopReclaimResponse
-	27, // 39: kith.v1.Credentials.Log:output_type -> kith.v1.SecurityLogResponse
-	28, // [28:40] is the sub-list for method output_type
-	16, // [16:28] is the sub-list for method input_type
+	26, // 27: kith.v1.Credentials.FindUser:input_type -> kith.v1.FindUserByAddressRequest
+	28, // 28: kith.v1.Credentials.Log:input_type -> kith.v1.SecurityLogRequest
+	1,  // 29: kith.v1.Credentials.List:output_type -> kith.v1.ListCredentialsResponse
+	7,  // 30: kith.v1.Credentials.Confirm:output_type -> kith.v1.ConfirmIdentityResponse
+	9,  // 31: kith.v1.Credentials.Add:output_type -> kith.v1.AddCredentialResponse
+	11, // 32: kith.v1.Credentials.NewPasskey:output_type -> kith.v1.NewPasskeyResponse
+	13, // 33: kith.v1.Credentials.SetPassword:output_type -> kith.v1.SetPasswordResponse
+	15, // 34: kith.v1.Credentials.Remove:output_type -> kith.v1.RemoveCredentialResponse
+	17, // 35: kith.v1.Credentials.ShowLink:output_type -> kith.v1.ShowLinkResponse
+	19, // 36: kith.v1.Credentials.Recognize:output_type -> kith.v1.RecognizeDeviceResponse
+	21, // 37: kith.v1.Credentials.SetReset:output_type -> kith.v1.SetResetResponse
+	23, // 38: kith.v1.Credentials.StopNewNumber:output_type -> kith.v1.StopNewNumberResponse
+	25, // 39: kith.v1.Credentials.StopReclaim:output_type -> kith.v1.StopReclaimResponse
+	27, // 40: kith.v1.Credentials.FindUser:output_type -> kith.v1.FindUserByAddressResponse
+	29, // 41: kith.v1.Credentials.Log:output_type -> kith.v1.SecurityLogResponse
+	29, // [29:42] is the sub-list for method output_type
+	16, // [16:29] is the sub-list for method input_type
 	16, // [16:16] is the sub-list for extension type_name
 	16, // [16:16] is the sub-list for extension extendee
 	0,  // [0:16] is the sub-list for field type_name
@@ -1871,7 +1968,7 @@ func file_actors_feature_signin_credentials_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_signin_credentials_proto_rawDesc), len(file_actors_feature_signin_credentials_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   30,
+			NumMessages:   32,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -243,6 +243,26 @@ func (m *StopReclaimResponse) CloneVT() *StopReclaimResponse {
 	return ProtoClone(m).(*StopReclaimResponse)
 }
 
+func (m *FindUserByAddressRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *FindUserByAddressRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *FindUserByAddressRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *FindUserByAddressRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *FindUserByAddressRequest) CloneVT() *FindUserByAddressRequest {
+	return ProtoClone(m).(*FindUserByAddressRequest)
+}
+
+func (m *FindUserByAddressResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *FindUserByAddressResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *FindUserByAddressResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *FindUserByAddressResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *FindUserByAddressResponse) CloneVT() *FindUserByAddressResponse {
+	return ProtoClone(m).(*FindUserByAddressResponse)
+}
+
 func (m *SecurityLogRequest) SizeVT() int                { return ProtoSize(m) }
 func (m *SecurityLogRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
 func (m *SecurityLogRequest) MarshalToSizedBufferVT(b []byte) (int, error) {

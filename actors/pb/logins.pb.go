@@ -600,6 +600,50 @@ func (x *WithdrawAttemptResponse) GetOthers() uint32 {
 	return 0
 }
 
+type IdentifyLoginRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *IdentifyLoginRequest) Reset() {
+	*x = IdentifyLoginRequest{}
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *IdentifyLoginRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*IdentifyLoginRequest) ProtoMessage() {}
+
+func (x *IdentifyLoginRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use IdentifyLoginRequest.ProtoReflect.Descriptor instead.
+func (*IdentifyLoginRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *IdentifyLoginRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
 type NameHolderRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
@@ -609,7 +653,7 @@ type NameHolderRequest struct {
 
 func (x *NameHolderRequest) Reset() {
 	*x = NameHolderRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[8]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -621,7 +665,7 @@ func (x *NameHolderRequest) String() string {
 func (*NameHolderRequest) ProtoMessage() {}
 
 func (x *NameHolderRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[8]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -634,7 +678,7 @@ func (x *NameHolderRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NameHolderRequest.ProtoReflect.Descriptor instead.
 func (*NameHolderRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *NameHolderRequest) GetName() string {
@@ -658,7 +702,7 @@ type NameHolderResponse struct {
 
 func (x *NameHolderResponse) Reset() {
 	*x = NameHolderResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[9]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -670,7 +714,7 @@ func (x *NameHolderResponse) String() string {
 func (*NameHolderResponse) ProtoMessage() {}
 
 func (x *NameHolderResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[9]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -683,7 +727,7 @@ func (x *NameHolderResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NameHolderResponse.ProtoReflect.Descriptor instead.
 func (*NameHolderResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *NameHolderResponse) GetUserId() string {
@@ -726,7 +770,7 @@ type ClaimLoginNameRequest struct {
 
 func (x *ClaimLoginNameRequest) Reset() {
 	*x = ClaimLoginNameRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[10]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -738,7 +782,7 @@ func (x *ClaimLoginNameRequest) String() string {
 func (*ClaimLoginNameRequest) ProtoMessage() {}
 
 func (x *ClaimLoginNameRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[10]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -751,7 +795,7 @@ func (x *ClaimLoginNameRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimLoginNameRequest.ProtoReflect.Descriptor instead.
 func (*ClaimLoginNameRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ClaimLoginNameRequest) GetName() string {
@@ -791,7 +835,7 @@ type ClaimLoginNameResponse struct {
 
 func (x *ClaimLoginNameResponse) Reset() {
 	*x = ClaimLoginNameResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[11]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -803,7 +847,7 @@ func (x *ClaimLoginNameResponse) String() string {
 func (*ClaimLoginNameResponse) ProtoMessage() {}
 
 func (x *ClaimLoginNameResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[11]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -816,7 +860,7 @@ func (x *ClaimLoginNameResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimLoginNameResponse.ProtoReflect.Descriptor instead.
 func (*ClaimLoginNameResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ClaimLoginNameResponse) GetUserId() string {
@@ -836,7 +880,7 @@ type ReleaseNameRequest struct {
 
 func (x *ReleaseNameRequest) Reset() {
 	*x = ReleaseNameRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[12]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -848,7 +892,7 @@ func (x *ReleaseNameRequest) String() string {
 func (*ReleaseNameRequest) ProtoMessage() {}
 
 func (x *ReleaseNameRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[12]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -861,7 +905,7 @@ func (x *ReleaseNameRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseNameRequest.ProtoReflect.Descriptor instead.
 func (*ReleaseNameRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ReleaseNameRequest) GetName() string {
@@ -886,7 +930,7 @@ type ReleaseNameResponse struct {
 
 func (x *ReleaseNameResponse) Reset() {
 	*x = ReleaseNameResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[13]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -898,7 +942,7 @@ func (x *ReleaseNameResponse) String() string {
 func (*ReleaseNameResponse) ProtoMessage() {}
 
 func (x *ReleaseNameResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[13]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -911,7 +955,7 @@ func (x *ReleaseNameResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseNameResponse.ProtoReflect.Descriptor instead.
 func (*ReleaseNameResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{14}
 }
 
 type SetFormerHolderRequest struct {
@@ -925,7 +969,7 @@ type SetFormerHolderRequest struct {
 
 func (x *SetFormerHolderRequest) Reset() {
 	*x = SetFormerHolderRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[14]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -937,7 +981,7 @@ func (x *SetFormerHolderRequest) String() string {
 func (*SetFormerHolderRequest) ProtoMessage() {}
 
 func (x *SetFormerHolderRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[14]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -950,7 +994,7 @@ func (x *SetFormerHolderRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetFormerHolderRequest.ProtoReflect.Descriptor instead.
 func (*SetFormerHolderRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *SetFormerHolderRequest) GetUserId() string {
@@ -982,7 +1026,7 @@ type SetFormerHolderResponse struct {
 
 func (x *SetFormerHolderResponse) Reset() {
 	*x = SetFormerHolderResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[15]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -994,7 +1038,7 @@ func (x *SetFormerHolderResponse) String() string {
 func (*SetFormerHolderResponse) ProtoMessage() {}
 
 func (x *SetFormerHolderResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[15]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1007,7 +1051,7 @@ func (x *SetFormerHolderResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetFormerHolderResponse.ProtoReflect.Descriptor instead.
 func (*SetFormerHolderResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{16}
 }
 
 type BarNameRequest struct {
@@ -1019,7 +1063,7 @@ type BarNameRequest struct {
 
 func (x *BarNameRequest) Reset() {
 	*x = BarNameRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[16]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1031,7 +1075,7 @@ func (x *BarNameRequest) String() string {
 func (*BarNameRequest) ProtoMessage() {}
 
 func (x *BarNameRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[16]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1044,7 +1088,7 @@ func (x *BarNameRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BarNameRequest.ProtoReflect.Descriptor instead.
 func (*BarNameRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *BarNameRequest) GetUntil() int64 {
@@ -1062,7 +1106,7 @@ type BarNameResponse struct {
 
 func (x *BarNameResponse) Reset() {
 	*x = BarNameResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[17]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1074,7 +1118,7 @@ func (x *BarNameResponse) String() string {
 func (*BarNameResponse) ProtoMessage() {}
 
 func (x *BarNameResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[17]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1087,7 +1131,7 @@ func (x *BarNameResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BarNameResponse.ProtoReflect.Descriptor instead.
 func (*BarNameResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{18}
 }
 
 type GetLoginStateRequest struct {
@@ -1098,7 +1142,7 @@ type GetLoginStateRequest struct {
 
 func (x *GetLoginStateRequest) Reset() {
 	*x = GetLoginStateRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[18]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1110,7 +1154,7 @@ func (x *GetLoginStateRequest) String() string {
 func (*GetLoginStateRequest) ProtoMessage() {}
 
 func (x *GetLoginStateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[18]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1123,7 +1167,7 @@ func (x *GetLoginStateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetLoginStateRequest.ProtoReflect.Descriptor instead.
 func (*GetLoginStateRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{19}
 }
 
 type GetLoginStateResponse struct {
@@ -1143,7 +1187,7 @@ type GetLoginStateResponse struct {
 
 func (x *GetLoginStateResponse) Reset() {
 	*x = GetLoginStateResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[19]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1155,7 +1199,7 @@ func (x *GetLoginStateResponse) String() string {
 func (*GetLoginStateResponse) ProtoMessage() {}
 
 func (x *GetLoginStateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[19]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1168,7 +1212,7 @@ func (x *GetLoginStateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetLoginStateResponse.ProtoReflect.Descriptor instead.
 func (*GetLoginStateResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *GetLoginStateResponse) GetCredentials() []*Credential {
@@ -1243,7 +1287,7 @@ type CreateAccountRequest struct {
 
 func (x *CreateAccountRequest) Reset() {
 	*x = CreateAccountRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[20]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1255,7 +1299,7 @@ func (x *CreateAccountRequest) String() string {
 func (*CreateAccountRequest) ProtoMessage() {}
 
 func (x *CreateAccountRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[20]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1268,7 +1312,7 @@ func (x *CreateAccountRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateAccountRequest.ProtoReflect.Descriptor instead.
 func (*CreateAccountRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *CreateAccountRequest) GetFirst() *Credential {
@@ -1286,7 +1330,7 @@ type CreateAccountResponse struct {
 
 func (x *CreateAccountResponse) Reset() {
 	*x = CreateAccountResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[21]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1298,7 +1342,7 @@ func (x *CreateAccountResponse) String() string {
 func (*CreateAccountResponse) ProtoMessage() {}
 
 func (x *CreateAccountResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[21]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1311,7 +1355,7 @@ func (x *CreateAccountResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateAccountResponse.ProtoReflect.Descriptor instead.
 func (*CreateAccountResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{22}
 }
 
 type SignInDeviceRequest struct {
@@ -1336,7 +1380,7 @@ type SignInDeviceRequest struct {
 
 func (x *SignInDeviceRequest) Reset() {
 	*x = SignInDeviceRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[22]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1348,7 +1392,7 @@ func (x *SignInDeviceRequest) String() string {
 func (*SignInDeviceRequest) ProtoMessage() {}
 
 func (x *SignInDeviceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[22]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1361,7 +1405,7 @@ func (x *SignInDeviceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignInDeviceRequest.ProtoReflect.Descriptor instead.
 func (*SignInDeviceRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *SignInDeviceRequest) GetFirst() *VerifiedProof {
@@ -1474,7 +1518,7 @@ type Region struct {
 
 func (x *Region) Reset() {
 	*x = Region{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[23]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1486,7 +1530,7 @@ func (x *Region) String() string {
 func (*Region) ProtoMessage() {}
 
 func (x *Region) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[23]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1499,7 +1543,7 @@ func (x *Region) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Region.ProtoReflect.Descriptor instead.
 func (*Region) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Region) GetLatitude() int64 {
@@ -1535,7 +1579,7 @@ type SignInDeviceResponse struct {
 
 func (x *SignInDeviceResponse) Reset() {
 	*x = SignInDeviceResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[24]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1547,7 +1591,7 @@ func (x *SignInDeviceResponse) String() string {
 func (*SignInDeviceResponse) ProtoMessage() {}
 
 func (x *SignInDeviceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[24]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1560,7 +1604,7 @@ func (x *SignInDeviceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignInDeviceResponse.ProtoReflect.Descriptor instead.
 func (*SignInDeviceResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *SignInDeviceResponse) GetIssuedAt() int64 {
@@ -1603,7 +1647,7 @@ type RotateRequest struct {
 
 func (x *RotateRequest) Reset() {
 	*x = RotateRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[25]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1615,7 +1659,7 @@ func (x *RotateRequest) String() string {
 func (*RotateRequest) ProtoMessage() {}
 
 func (x *RotateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[25]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1628,7 +1672,7 @@ func (x *RotateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateRequest.ProtoReflect.Descriptor instead.
 func (*RotateRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *RotateRequest) GetLogin() uint64 {
@@ -1668,7 +1712,7 @@ type RotateResponse struct {
 
 func (x *RotateResponse) Reset() {
 	*x = RotateResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[26]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1680,7 +1724,7 @@ func (x *RotateResponse) String() string {
 func (*RotateResponse) ProtoMessage() {}
 
 func (x *RotateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[26]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1693,7 +1737,7 @@ func (x *RotateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateResponse.ProtoReflect.Descriptor instead.
 func (*RotateResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *RotateResponse) GetIssuedAt() int64 {
@@ -1713,7 +1757,7 @@ type ConfirmLoginRequest struct {
 
 func (x *ConfirmLoginRequest) Reset() {
 	*x = ConfirmLoginRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[27]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1725,7 +1769,7 @@ func (x *ConfirmLoginRequest) String() string {
 func (*ConfirmLoginRequest) ProtoMessage() {}
 
 func (x *ConfirmLoginRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[27]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1738,7 +1782,7 @@ func (x *ConfirmLoginRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmLoginRequest.ProtoReflect.Descriptor instead.
 func (*ConfirmLoginRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ConfirmLoginRequest) GetProved() *VerifiedProof {
@@ -1763,7 +1807,7 @@ type ConfirmLoginResponse struct {
 
 func (x *ConfirmLoginResponse) Reset() {
 	*x = ConfirmLoginResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[28]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1775,7 +1819,7 @@ func (x *ConfirmLoginResponse) String() string {
 func (*ConfirmLoginResponse) ProtoMessage() {}
 
 func (x *ConfirmLoginResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[28]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1788,7 +1832,7 @@ func (x *ConfirmLoginResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmLoginResponse.ProtoReflect.Descriptor instead.
 func (*ConfirmLoginResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{29}
 }
 
 type StoreCredentialRequest struct {
@@ -1803,7 +1847,7 @@ type StoreCredentialRequest struct {
 
 func (x *StoreCredentialRequest) Reset() {
 	*x = StoreCredentialRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[29]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1815,7 +1859,7 @@ func (x *StoreCredentialRequest) String() string {
 func (*StoreCredentialRequest) ProtoMessage() {}
 
 func (x *StoreCredentialRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[29]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1828,7 +1872,7 @@ func (x *StoreCredentialRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreCredentialRequest.ProtoReflect.Descriptor instead.
 func (*StoreCredentialRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *StoreCredentialRequest) GetProved() *VerifiedProof {
@@ -1867,7 +1911,7 @@ type StoreCredentialResponse struct {
 
 func (x *StoreCredentialResponse) Reset() {
 	*x = StoreCredentialResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[30]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1879,7 +1923,7 @@ func (x *StoreCredentialResponse) String() string {
 func (*StoreCredentialResponse) ProtoMessage() {}
 
 func (x *StoreCredentialResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[30]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1892,7 +1936,7 @@ func (x *StoreCredentialResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreCredentialResponse.ProtoReflect.Descriptor instead.
 func (*StoreCredentialResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{31}
 }
 
 type LoginNameLostRequest struct {
@@ -1904,7 +1948,7 @@ type LoginNameLostRequest struct {
 
 func (x *LoginNameLostRequest) Reset() {
 	*x = LoginNameLostRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[31]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1916,7 +1960,7 @@ func (x *LoginNameLostRequest) String() string {
 func (*LoginNameLostRequest) ProtoMessage() {}
 
 func (x *LoginNameLostRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[31]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1929,7 +1973,7 @@ func (x *LoginNameLostRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoginNameLostRequest.ProtoReflect.Descriptor instead.
 func (*LoginNameLostRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *LoginNameLostRequest) GetName() string {
@@ -1947,7 +1991,7 @@ type LoginNameLostResponse struct {
 
 func (x *LoginNameLostResponse) Reset() {
 	*x = LoginNameLostResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[32]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1959,7 +2003,7 @@ func (x *LoginNameLostResponse) String() string {
 func (*LoginNameLostResponse) ProtoMessage() {}
 
 func (x *LoginNameLostResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[32]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1972,7 +2016,7 @@ func (x *LoginNameLostResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoginNameLostResponse.ProtoReflect.Descriptor instead.
 func (*LoginNameLostResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{33}
 }
 
 type MayRenameRequest struct {
@@ -1984,7 +2028,7 @@ type MayRenameRequest struct {
 
 func (x *MayRenameRequest) Reset() {
 	*x = MayRenameRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[33]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1996,7 +2040,7 @@ func (x *MayRenameRequest) String() string {
 func (*MayRenameRequest) ProtoMessage() {}
 
 func (x *MayRenameRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[33]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2009,7 +2053,7 @@ func (x *MayRenameRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MayRenameRequest.ProtoReflect.Descriptor instead.
 func (*MayRenameRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *MayRenameRequest) GetDrops() string {
@@ -2027,7 +2071,7 @@ type MayRenameResponse struct {
 
 func (x *MayRenameResponse) Reset() {
 	*x = MayRenameResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[34]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2039,7 +2083,7 @@ func (x *MayRenameResponse) String() string {
 func (*MayRenameResponse) ProtoMessage() {}
 
 func (x *MayRenameResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[34]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2052,7 +2096,7 @@ func (x *MayRenameResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MayRenameResponse.ProtoReflect.Descriptor instead.
 func (*MayRenameResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{35}
 }
 
 type RemindOfDeviceRequest struct {
@@ -2063,7 +2107,7 @@ type RemindOfDeviceRequest struct {
 
 func (x *RemindOfDeviceRequest) Reset() {
 	*x = RemindOfDeviceRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[35]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2075,7 +2119,7 @@ func (x *RemindOfDeviceRequest) String() string {
 func (*RemindOfDeviceRequest) ProtoMessage() {}
 
 func (x *RemindOfDeviceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[35]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2088,7 +2132,7 @@ func (x *RemindOfDeviceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemindOfDeviceRequest.ProtoReflect.Descriptor instead.
 func (*RemindOfDeviceRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{36}
 }
 
 type RemindOfDeviceResponse struct {
@@ -2099,7 +2143,7 @@ type RemindOfDeviceResponse struct {
 
 func (x *RemindOfDeviceResponse) Reset() {
 	*x = RemindOfDeviceResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[36]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2111,7 +2155,7 @@ func (x *RemindOfDeviceResponse) String() string {
 func (*RemindOfDeviceResponse) ProtoMessage() {}
 
 func (x *RemindOfDeviceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[36]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2124,7 +2168,7 @@ func (x *RemindOfDeviceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemindOfDeviceResponse.ProtoReflect.Descriptor instead.
 func (*RemindOfDeviceResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{37}
 }
 
 type AskResetRequest struct {
@@ -2136,7 +2180,7 @@ type AskResetRequest struct {
 
 func (x *AskResetRequest) Reset() {
 	*x = AskResetRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[37]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2148,7 +2192,7 @@ func (x *AskResetRequest) String() string {
 func (*AskResetRequest) ProtoMessage() {}
 
 func (x *AskResetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[37]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2161,7 +2205,7 @@ func (x *AskResetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskResetRequest.ProtoReflect.Descriptor instead.
 func (*AskResetRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{37}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *AskResetRequest) GetFirst() *VerifiedProof {
@@ -2181,7 +2225,7 @@ type AskResetResponse struct {
 
 func (x *AskResetResponse) Reset() {
 	*x = AskResetResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[38]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2193,7 +2237,7 @@ func (x *AskResetResponse) String() string {
 func (*AskResetResponse) ProtoMessage() {}
 
 func (x *AskResetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[38]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2206,7 +2250,7 @@ func (x *AskResetResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskResetResponse.ProtoReflect.Descriptor instead.
 func (*AskResetResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{38}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *AskResetResponse) GetResetAt() int64 {
@@ -2231,7 +2275,7 @@ type EndResetRequest struct {
 
 func (x *EndResetRequest) Reset() {
 	*x = EndResetRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[39]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2243,7 +2287,7 @@ func (x *EndResetRequest) String() string {
 func (*EndResetRequest) ProtoMessage() {}
 
 func (x *EndResetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[39]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2256,7 +2300,7 @@ func (x *EndResetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndResetRequest.ProtoReflect.Descriptor instead.
 func (*EndResetRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{39}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{40}
 }
 
 type EndResetResponse struct {
@@ -2267,7 +2311,7 @@ type EndResetResponse struct {
 
 func (x *EndResetResponse) Reset() {
 	*x = EndResetResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[40]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2279,7 +2323,7 @@ func (x *EndResetResponse) String() string {
 func (*EndResetResponse) ProtoMessage() {}
 
 func (x *EndResetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[40]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2292,7 +2336,7 @@ func (x *EndResetResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndResetResponse.ProtoReflect.Descriptor instead.
 func (*EndResetResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{40}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{41}
 }
 
 type TakeNewNumberRequest struct {
@@ -2303,7 +2347,7 @@ type TakeNewNumberRequest struct {
 
 func (x *TakeNewNumberRequest) Reset() {
 	*x = TakeNewNumberRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[41]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2315,7 +2359,7 @@ func (x *TakeNewNumberRequest) String() string {
 func (*TakeNewNumberRequest) ProtoMessage() {}
 
 func (x *TakeNewNumberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[41]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2328,7 +2372,7 @@ func (x *TakeNewNumberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeNewNumberRequest.ProtoReflect.Descriptor instead.
 func (*TakeNewNumberRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{41}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{42}
 }
 
 type TakeNewNumberResponse struct {
@@ -2339,7 +2383,7 @@ type TakeNewNumberResponse struct {
 
 func (x *TakeNewNumberResponse) Reset() {
 	*x = TakeNewNumberResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[42]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2351,7 +2395,7 @@ func (x *TakeNewNumberResponse) String() string {
 func (*TakeNewNumberResponse) ProtoMessage() {}
 
 func (x *TakeNewNumberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[42]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2364,7 +2408,7 @@ func (x *TakeNewNumberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeNewNumberResponse.ProtoReflect.Descriptor instead.
 func (*TakeNewNumberResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{42}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{43}
 }
 
 type UsesNumberRequest struct {
@@ -2377,7 +2421,7 @@ type UsesNumberRequest struct {
 
 func (x *UsesNumberRequest) Reset() {
 	*x = UsesNumberRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[43]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2389,7 +2433,7 @@ func (x *UsesNumberRequest) String() string {
 func (*UsesNumberRequest) ProtoMessage() {}
 
 func (x *UsesNumberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[43]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2402,7 +2446,7 @@ func (x *UsesNumberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UsesNumberRequest.ProtoReflect.Descriptor instead.
 func (*UsesNumberRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{43}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *UsesNumberRequest) GetUserId() string {
@@ -2428,7 +2472,7 @@ type UsesNumberResponse struct {
 
 func (x *UsesNumberResponse) Reset() {
 	*x = UsesNumberResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[44]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2440,7 +2484,7 @@ func (x *UsesNumberResponse) String() string {
 func (*UsesNumberResponse) ProtoMessage() {}
 
 func (x *UsesNumberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[44]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2453,7 +2497,7 @@ func (x *UsesNumberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UsesNumberResponse.ProtoReflect.Descriptor instead.
 func (*UsesNumberResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{44}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *UsesNumberResponse) GetYes() bool {
@@ -2471,7 +2515,7 @@ type FinishReclaimRequest struct {
 
 func (x *FinishReclaimRequest) Reset() {
 	*x = FinishReclaimRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[45]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2483,7 +2527,7 @@ func (x *FinishReclaimRequest) String() string {
 func (*FinishReclaimRequest) ProtoMessage() {}
 
 func (x *FinishReclaimRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[45]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2496,7 +2540,7 @@ func (x *FinishReclaimRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishReclaimRequest.ProtoReflect.Descriptor instead.
 func (*FinishReclaimRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{45}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{46}
 }
 
 type FinishReclaimResponse struct {
@@ -2507,7 +2551,7 @@ type FinishReclaimResponse struct {
 
 func (x *FinishReclaimResponse) Reset() {
 	*x = FinishReclaimResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[46]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2519,7 +2563,7 @@ func (x *FinishReclaimResponse) String() string {
 func (*FinishReclaimResponse) ProtoMessage() {}
 
 func (x *FinishReclaimResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[46]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2532,7 +2576,7 @@ func (x *FinishReclaimResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishReclaimResponse.ProtoReflect.Descriptor instead.
 func (*FinishReclaimResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{46}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{47}
 }
 
 type HasLoginNameRequest struct {
@@ -2544,7 +2588,7 @@ type HasLoginNameRequest struct {
 
 func (x *HasLoginNameRequest) Reset() {
 	*x = HasLoginNameRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[47]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2556,7 +2600,7 @@ func (x *HasLoginNameRequest) String() string {
 func (*HasLoginNameRequest) ProtoMessage() {}
 
 func (x *HasLoginNameRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[47]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2569,7 +2613,7 @@ func (x *HasLoginNameRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HasLoginNameRequest.ProtoReflect.Descriptor instead.
 func (*HasLoginNameRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{47}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *HasLoginNameRequest) GetUserId() string {
@@ -2588,7 +2632,7 @@ type HasLoginNameResponse struct {
 
 func (x *HasLoginNameResponse) Reset() {
 	*x = HasLoginNameResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[48]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2600,7 +2644,7 @@ func (x *HasLoginNameResponse) String() string {
 func (*HasLoginNameResponse) ProtoMessage() {}
 
 func (x *HasLoginNameResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[48]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2613,7 +2657,7 @@ func (x *HasLoginNameResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HasLoginNameResponse.ProtoReflect.Descriptor instead.
 func (*HasLoginNameResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{48}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *HasLoginNameResponse) GetYes() bool {
@@ -2632,7 +2676,7 @@ type MoveLoginNameRequest struct {
 
 func (x *MoveLoginNameRequest) Reset() {
 	*x = MoveLoginNameRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[49]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2644,7 +2688,7 @@ func (x *MoveLoginNameRequest) String() string {
 func (*MoveLoginNameRequest) ProtoMessage() {}
 
 func (x *MoveLoginNameRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[49]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2657,7 +2701,7 @@ func (x *MoveLoginNameRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveLoginNameRequest.ProtoReflect.Descriptor instead.
 func (*MoveLoginNameRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{49}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *MoveLoginNameRequest) GetTo() string {
@@ -2675,7 +2719,7 @@ type MoveLoginNameResponse struct {
 
 func (x *MoveLoginNameResponse) Reset() {
 	*x = MoveLoginNameResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[50]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2687,7 +2731,7 @@ func (x *MoveLoginNameResponse) String() string {
 func (*MoveLoginNameResponse) ProtoMessage() {}
 
 func (x *MoveLoginNameResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[50]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2700,7 +2744,7 @@ func (x *MoveLoginNameResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveLoginNameResponse.ProtoReflect.Descriptor instead.
 func (*MoveLoginNameResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{50}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{51}
 }
 
 type RestoreAccessRequest struct {
@@ -2713,7 +2757,7 @@ type RestoreAccessRequest struct {
 
 func (x *RestoreAccessRequest) Reset() {
 	*x = RestoreAccessRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[51]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2725,7 +2769,7 @@ func (x *RestoreAccessRequest) String() string {
 func (*RestoreAccessRequest) ProtoMessage() {}
 
 func (x *RestoreAccessRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[51]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2738,7 +2782,7 @@ func (x *RestoreAccessRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreAccessRequest.ProtoReflect.Descriptor instead.
 func (*RestoreAccessRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{51}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *RestoreAccessRequest) GetCredential() *Credential {
@@ -2763,7 +2807,7 @@ type RestoreAccessResponse struct {
 
 func (x *RestoreAccessResponse) Reset() {
 	*x = RestoreAccessResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[52]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2775,7 +2819,7 @@ func (x *RestoreAccessResponse) String() string {
 func (*RestoreAccessResponse) ProtoMessage() {}
 
 func (x *RestoreAccessResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[52]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2788,7 +2832,7 @@ func (x *RestoreAccessResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreAccessResponse.ProtoReflect.Descriptor instead.
 func (*RestoreAccessResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{52}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{53}
 }
 
 type RejectReclaimRequest struct {
@@ -2800,7 +2844,7 @@ type RejectReclaimRequest struct {
 
 func (x *RejectReclaimRequest) Reset() {
 	*x = RejectReclaimRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[53]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2812,7 +2856,7 @@ func (x *RejectReclaimRequest) String() string {
 func (*RejectReclaimRequest) ProtoMessage() {}
 
 func (x *RejectReclaimRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[53]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2825,7 +2869,7 @@ func (x *RejectReclaimRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RejectReclaimRequest.ProtoReflect.Descriptor instead.
 func (*RejectReclaimRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{53}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *RejectReclaimRequest) GetProved() *VerifiedProof {
@@ -2843,7 +2887,7 @@ type RejectReclaimResponse struct {
 
 func (x *RejectReclaimResponse) Reset() {
 	*x = RejectReclaimResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[54]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2855,7 +2899,7 @@ func (x *RejectReclaimResponse) String() string {
 func (*RejectReclaimResponse) ProtoMessage() {}
 
 func (x *RejectReclaimResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[54]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2868,7 +2912,7 @@ func (x *RejectReclaimResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RejectReclaimResponse.ProtoReflect.Descriptor instead.
 func (*RejectReclaimResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{54}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{55}
 }
 
 // Attempts records the recent sign-in attempts for a login name, whether or not it has an account.
@@ -2882,7 +2926,7 @@ type Attempts struct {
 
 func (x *Attempts) Reset() {
 	*x = Attempts{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[55]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2894,7 +2938,7 @@ func (x *Attempts) String() string {
 func (*Attempts) ProtoMessage() {}
 
 func (x *Attempts) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[55]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2907,7 +2951,7 @@ func (x *Attempts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attempts.ProtoReflect.Descriptor instead.
 func (*Attempts) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{55}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *Attempts) GetAttempts() []*Attempts_Attempt {
@@ -2935,7 +2979,7 @@ type CredentialHolder struct {
 
 func (x *CredentialHolder) Reset() {
 	*x = CredentialHolder{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[56]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2947,7 +2991,7 @@ func (x *CredentialHolder) String() string {
 func (*CredentialHolder) ProtoMessage() {}
 
 func (x *CredentialHolder) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[56]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2960,7 +3004,7 @@ func (x *CredentialHolder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CredentialHolder.ProtoReflect.Descriptor instead.
 func (*CredentialHolder) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{56}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *CredentialHolder) GetUserId() string {
@@ -2990,7 +3034,7 @@ type FormerHolder struct {
 
 func (x *FormerHolder) Reset() {
 	*x = FormerHolder{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[57]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3002,7 +3046,7 @@ func (x *FormerHolder) String() string {
 func (*FormerHolder) ProtoMessage() {}
 
 func (x *FormerHolder) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[57]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3015,7 +3059,7 @@ func (x *FormerHolder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FormerHolder.ProtoReflect.Descriptor instead.
 func (*FormerHolder) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{57}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *FormerHolder) GetUserId() string {
@@ -3051,7 +3095,7 @@ type BarredName struct {
 
 func (x *BarredName) Reset() {
 	*x = BarredName{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[58]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3063,7 +3107,7 @@ func (x *BarredName) String() string {
 func (*BarredName) ProtoMessage() {}
 
 func (x *BarredName) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[58]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3076,7 +3120,7 @@ func (x *BarredName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BarredName.ProtoReflect.Descriptor instead.
 func (*BarredName) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{58}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *BarredName) GetAt() int64 {
@@ -3114,7 +3158,7 @@ type KnownDevice struct {
 
 func (x *KnownDevice) Reset() {
 	*x = KnownDevice{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[59]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3126,7 +3170,7 @@ func (x *KnownDevice) String() string {
 func (*KnownDevice) ProtoMessage() {}
 
 func (x *KnownDevice) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[59]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3139,7 +3183,7 @@ func (x *KnownDevice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KnownDevice.ProtoReflect.Descriptor instead.
 func (*KnownDevice) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{59}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *KnownDevice) GetNetwork() string {
@@ -3239,7 +3283,7 @@ type Reclaim struct {
 
 func (x *Reclaim) Reset() {
 	*x = Reclaim{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[60]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3251,7 +3295,7 @@ func (x *Reclaim) String() string {
 func (*Reclaim) ProtoMessage() {}
 
 func (x *Reclaim) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[60]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3264,7 +3308,7 @@ func (x *Reclaim) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reclaim.ProtoReflect.Descriptor instead.
 func (*Reclaim) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{60}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *Reclaim) GetCredential() *Credential {
@@ -3306,7 +3350,7 @@ type UsedProof struct {
 
 func (x *UsedProof) Reset() {
 	*x = UsedProof{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[61]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3318,7 +3362,7 @@ func (x *UsedProof) String() string {
 func (*UsedProof) ProtoMessage() {}
 
 func (x *UsedProof) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[61]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3331,7 +3375,7 @@ func (x *UsedProof) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UsedProof.ProtoReflect.Descriptor instead.
 func (*UsedProof) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{61}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *UsedProof) GetUntil() int64 {
@@ -3361,7 +3405,7 @@ type FormerName struct {
 
 func (x *FormerName) Reset() {
 	*x = FormerName{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[62]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3373,7 +3417,7 @@ func (x *FormerName) String() string {
 func (*FormerName) ProtoMessage() {}
 
 func (x *FormerName) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[62]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3386,7 +3430,7 @@ func (x *FormerName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FormerName.ProtoReflect.Descriptor instead.
 func (*FormerName) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{62}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *FormerName) GetCredential() *Credential {
@@ -3427,7 +3471,7 @@ type NewNumber struct {
 
 func (x *NewNumber) Reset() {
 	*x = NewNumber{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[63]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3439,7 +3483,7 @@ func (x *NewNumber) String() string {
 func (*NewNumber) ProtoMessage() {}
 
 func (x *NewNumber) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[63]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3452,7 +3496,7 @@ func (x *NewNumber) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NewNumber.ProtoReflect.Descriptor instead.
 func (*NewNumber) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{63}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *NewNumber) GetCredential() *Credential {
@@ -3477,7 +3521,7 @@ type Attempts_Attempt struct {
 
 func (x *Attempts_Attempt) Reset() {
 	*x = Attempts_Attempt{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[64]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3489,7 +3533,7 @@ func (x *Attempts_Attempt) String() string {
 func (*Attempts_Attempt) ProtoMessage() {}
 
 func (x *Attempts_Attempt) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[64]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3502,7 +3546,7 @@ func (x *Attempts_Attempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attempts_Attempt.ProtoReflect.Descriptor instead.
 func (*Attempts_Attempt) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{55, 0}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{56, 0}
 }
 
 func (x *Attempts_Attempt) GetId() uint64 {
@@ -3610,7 +3654,9 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\x06R\x02id\"1\n" +
 	"\x17WithdrawAttemptResponse\x12\x16\n" +
-	"\x06others\x18\x01 \x01(\rR\x06others\"'\n" +
+	"\x06others\x18\x01 \x01(\rR\x06others\"*\n" +
+	"\x14IdentifyLoginRequest\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\"'\n" +
 	"\x11NameHolderRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\"\x94\x01\n" +
 	"\x12NameHolderResponse\x12\x17\n" +
@@ -3798,12 +3844,13 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\tNewNumber\x123\n" +
 	"\n" +
 	"credential\x18\x01 \x01(\v2\x13.kith.v1.CredentialR\n" +
-	"credential:V\x9a\xb5\x18R\b\x97\x02\x1a=to change your phone number if you lose access to the old one*\bsecurity0\x01@\x01X\x01J\x04\b\x02\x10\x032\x83\x12\n" +
+	"credential:V\x9a\xb5\x18R\b\x97\x02\x1a=to change your phone number if you lose access to the old one*\bsecurity0\x01@\x01X\x01J\x04\b\x02\x10\x032\xd9\x12\n" +
 	"\x06Logins\x12V\n" +
 	"\x05Begin\x12\x1c.kith.v1.BeginAttemptRequest\x1a\x1d.kith.v1.BeginAttemptResponse\"\x10\x8a\xb5\x18\f\b\x04\x12\x04name(\x01@\x01\x12J\n" +
 	"\x03Try\x12\x17.kith.v1.TryCodeRequest\x1a\x18.kith.v1.TryCodeResponse\"\x10\x8a\xb5\x18\f\b\x04\x12\x04name(\x01@\x01\x12a\n" +
 	"\bWithdraw\x12\x1f.kith.v1.WithdrawAttemptRequest\x1a .kith.v1.WithdrawAttemptResponse\"\x12\x8a\xb5\x18\x0e\b\x04\x12\x04name(\x010\x01@\x01\x12V\n" +
-	"\x06Holder\x12\x1a.kith.v1.NameHolderRequest\x1a\x1b.kith.v1.NameHolderResponse\"\x13\x8a\xb5\x18\f\b\x04\x12\x04name(\x01@\x01\x90\x02\x01\x12Z\n" +
+	"\x06Holder\x12\x1a.kith.v1.NameHolderRequest\x1a\x1b.kith.v1.NameHolderResponse\"\x13\x8a\xb5\x18\f\b\x04\x12\x04name(\x01@\x01\x90\x02\x01\x12T\n" +
+	"\bIdentify\x12\x1d.kith.v1.IdentifyLoginRequest\x1a\x1b.kith.v1.NameHolderResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12Z\n" +
 	"\x05Claim\x12\x1e.kith.v1.ClaimLoginNameRequest\x1a\x1f.kith.v1.ClaimLoginNameResponse\"\x10\x8a\xb5\x18\f\b\x04\x12\x04name(\x01@\x01\x12X\n" +
 	"\aRelease\x12\x1b.kith.v1.ReleaseNameRequest\x1a\x1c.kith.v1.ReleaseNameResponse\"\x12\x8a\xb5\x18\x0e\b\x04\x12\x04name(\x010\x01@\x01\x12b\n" +
 	"\x0fSetFormerHolder\x12\x1f.kith.v1.SetFormerHolderRequest\x1a .kith.v1.SetFormerHolderResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12F\n" +
@@ -3850,7 +3897,7 @@ func file_actors_feature_signin_logins_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_feature_signin_logins_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_actors_feature_signin_logins_proto_msgTypes = make([]protoimpl.MessageInfo, 65)
+var file_actors_feature_signin_logins_proto_msgTypes = make([]protoimpl.MessageInfo, 66)
 var file_actors_feature_signin_logins_proto_goTypes = []any{
 	(Ticket_Use)(0),                 // 0: kith.v1.Ticket.Use
 	(*VerifiedProof)(nil),           // 1: kith.v1.VerifiedProof
@@ -3861,146 +3908,149 @@ var file_actors_feature_signin_logins_proto_goTypes = []any{
 	(*TryCodeResponse)(nil),         // 6: kith.v1.TryCodeResponse
 	(*WithdrawAttemptRequest)(nil),  // 7: kith.v1.WithdrawAttemptRequest
 	(*WithdrawAttemptResponse)(nil), // 8: kith.v1.WithdrawAttemptResponse
-	(*NameHolderRequest)(nil),       // 9: kith.v1.NameHolderRequest
-	(*NameHolderResponse)(nil),      // 10: kith.v1.NameHolderResponse
-	(*ClaimLoginNameRequest)(nil),   // 11: kith.v1.ClaimLoginNameRequest
-	(*ClaimLoginNameResponse)(nil),  // 12: kith.v1.ClaimLoginNameResponse
-	(*ReleaseNameRequest)(nil),      // 13: kith.v1.ReleaseNameRequest
-	(*ReleaseNameResponse)(nil),     // 14: kith.v1.ReleaseNameResponse
-	(*SetFormerHolderRequest)(nil),  // 15: kith.v1.SetFormerHolderRequest
-	(*SetFormerHolderResponse)(nil), // 16: kith.v1.SetFormerHolderResponse
-	(*BarNameRequest)(nil),          // 17: kith.v1.BarNameRequest
-	(*BarNameResponse)(nil),         // 18: kith.v1.BarNameResponse
-	(*GetLoginStateRequest)(nil),    // 19: kith.v1.GetLoginStateRequest
-	(*GetLoginStateResponse)(nil),   // 20: kith.v1.GetLoginStateResponse
-	(*CreateAccountRequest)(nil),    // 21: kith.v1.CreateAccountRequest
-	(*CreateAccountResponse)(nil),   // 22: kith.v1.CreateAccountResponse
-	(*SignInDeviceRequest)(nil),     // 23: kith.v1.SignInDeviceRequest
-	(*Region)(nil),                  // 24: kith.v1.Region
-	(*SignInDeviceResponse)(nil),    // 25: kith.v1.SignInDeviceResponse
-	(*RotateRequest)(nil),           // 26: kith.v1.RotateRequest
-	(*RotateResponse)(nil),          // 27: kith.v1.RotateResponse
-	(*ConfirmLoginRequest)(nil),     // 28: kith.v1.ConfirmLoginRequest
-	(*ConfirmLoginResponse)(nil),    // 29: kith.v1.ConfirmLoginResponse
-	(*StoreCredentialRequest)(nil),  // 30: kith.v1.StoreCredentialRequest
-	(*StoreCredentialResponse)(nil), // 31: kith.v1.StoreCredentialResponse
-	(*LoginNameLostRequest)(nil),    // 32: kith.v1.LoginNameLostRequest
-	(*LoginNameLostResponse)(nil),   // 33: kith.v1.LoginNameLostResponse
-	(*MayRenameRequest)(nil),        // 34: kith.v1.MayRenameRequest
-	(*MayRenameResponse)(nil),       // 35: kith.v1.MayRenameResponse
-	(*RemindOfDeviceRequest)(nil),   // 36: kith.v1.RemindOfDeviceRequest
-	(*RemindOfDeviceResponse)(nil),  // 37: kith.v1.RemindOfDeviceResponse
-	(*AskResetRequest)(nil),         // 38: kith.v1.AskResetRequest
-	(*AskResetResponse)(nil),        // 39: kith.v1.AskResetResponse
-	(*EndResetRequest)(nil),         // 40: kith.v1.EndResetRequest
-	(*EndResetResponse)(nil),        // 41: kith.v1.EndResetResponse
-	(*TakeNewNumberRequest)(nil),    // 42: kith.v1.TakeNewNumberRequest
-	(*TakeNewNumberResponse)(nil),   // 43: kith.v1.TakeNewNumberResponse
-	(*UsesNumberRequest)(nil),       // 44: kith.v1.UsesNumberRequest
-	(*UsesNumberResponse)(nil),      // 45: kith.v1.UsesNumberResponse
-	(*FinishReclaimRequest)(nil),    // 46: kith.v1.FinishReclaimRequest
-	(*FinishReclaimResponse)(nil),   // 47: kith.v1.FinishReclaimResponse
-	(*HasLoginNameRequest)(nil),     // 48: kith.v1.HasLoginNameRequest
-	(*HasLoginNameResponse)(nil),    // 49: kith.v1.HasLoginNameResponse
-	(*MoveLoginNameRequest)(nil),    // 50: kith.v1.MoveLoginNameRequest
-	(*MoveLoginNameResponse)(nil),   // 51: kith.v1.MoveLoginNameResponse
-	(*RestoreAccessRequest)(nil),    // 52: kith.v1.RestoreAccessRequest
-	(*RestoreAccessResponse)(nil),   // 53: kith.v1.RestoreAccessResponse
-	(*RejectReclaimRequest)(nil),    // 54: kith.v1.RejectReclaimRequest
-	(*RejectReclaimResponse)(nil),   // 55: kith.v1.RejectReclaimResponse
-	(*Attempts)(nil),                // 56: kith.v1.Attempts
-	(*CredentialHolder)(nil),        // 57: kith.v1.CredentialHolder
-	(*FormerHolder)(nil),            // 58: kith.v1.FormerHolder
-	(*BarredName)(nil),              // 59: kith.v1.BarredName
-	(*KnownDevice)(nil),             // 60: kith.v1.KnownDevice
-	(*Reclaim)(nil),                 // 61: kith.v1.Reclaim
-	(*UsedProof)(nil),               // 62: kith.v1.UsedProof
-	(*FormerName)(nil),              // 63: kith.v1.FormerName
-	(*NewNumber)(nil),               // 64: kith.v1.NewNumber
-	(*Attempts_Attempt)(nil),        // 65: kith.v1.Attempts.Attempt
-	(*Credential)(nil),              // 66: kith.v1.Credential
-	(Credential_Method)(0),          // 67: kith.v1.Credential.Method
-	(*SecondFactor)(nil),            // 68: kith.v1.SecondFactor
-	(*SecurityEntry)(nil),           // 69: kith.v1.SecurityEntry
+	(*IdentifyLoginRequest)(nil),    // 9: kith.v1.IdentifyLoginRequest
+	(*NameHolderRequest)(nil),       // 10: kith.v1.NameHolderRequest
+	(*NameHolderResponse)(nil),      // 11: kith.v1.NameHolderResponse
+	(*ClaimLoginNameRequest)(nil),   // 12: kith.v1.ClaimLoginNameRequest
+	(*ClaimLoginNameResponse)(nil),  // 13: kith.v1.ClaimLoginNameResponse
+	(*ReleaseNameRequest)(nil),      // 14: kith.v1.ReleaseNameRequest
+	(*ReleaseNameResponse)(nil),     // 15: kith.v1.ReleaseNameResponse
+	(*SetFormerHolderRequest)(nil),  // 16: kith.v1.SetFormerHolderRequest
+	(*SetFormerHolderResponse)(nil), // 17: kith.v1.SetFormerHolderResponse
+	(*BarNameRequest)(nil),          // 18: kith.v1.BarNameRequest
+	(*BarNameResponse)(nil),         // 19: kith.v1.BarNameResponse
+	(*GetLoginStateRequest)(nil),    // 20: kith.v1.GetLoginStateRequest
+	(*GetLoginStateResponse)(nil),   // 21: kith.v1.GetLoginStateResponse
+	(*CreateAccountRequest)(nil),    // 22: kith.v1.CreateAccountRequest
+	(*CreateAccountResponse)(nil),   // 23: kith.v1.CreateAccountResponse
+	(*SignInDeviceRequest)(nil),     // 24: kith.v1.SignInDeviceRequest
+	(*Region)(nil),                  // 25: kith.v1.Region
+	(*SignInDeviceResponse)(nil),    // 26: kith.v1.SignInDeviceResponse
+	(*RotateRequest)(nil),           // 27: kith.v1.RotateRequest
+	(*RotateResponse)(nil),          // 28: kith.v1.RotateResponse
+	(*ConfirmLoginRequest)(nil),     // 29: kith.v1.ConfirmLoginRequest
+	(*ConfirmLoginResponse)(nil),    // 30: kith.v1.ConfirmLoginResponse
+	(*StoreCredentialRequest)(nil),  // 31: kith.v1.StoreCredentialRequest
+	(*StoreCredentialResponse)(nil), // 32: kith.v1.StoreCredentialResponse
+	(*LoginNameLostRequest)(nil),    // 33: kith.v1.LoginNameLostRequest
+	(*LoginNameLostResponse)(nil),   // 34: kith.v1.LoginNameLostResponse
+	(*MayRenameRequest)(nil),        // 35: kith.v1.MayRenameRequest
+	(*MayRenameResponse)(nil),       // 36: kith.v1.MayRenameResponse
+	(*RemindOfDeviceRequest)(nil),   // 37: kith.v1.RemindOfDeviceRequest
+	(*RemindOfDeviceResponse)(nil),  // 38: kith.v1.RemindOfDeviceResponse
+	(*AskResetRequest)(nil),         // 39: kith.v1.AskResetRequest
+	(*AskResetResponse)(nil),        // 40: kith.v1.AskResetResponse
+	(*EndResetRequest)(nil),         // 41: kith.v1.EndResetRequest
+	(*EndResetResponse)(nil),        // 42: kith.v1.EndResetResponse
+	(*TakeNewNumberRequest)(nil),    // 43: kith.v1.TakeNewNumberRequest
+	(*TakeNewNumberResponse)(nil),   // 44: kith.v1.TakeNewNumberResponse
+	(*UsesNumberRequest)(nil),       // 45: kith.v1.UsesNumberRequest
+	(*UsesNumberResponse)(nil),      // 46: kith.v1.UsesNumberResponse
+	(*FinishReclaimRequest)(nil),    // 47: kith.v1.FinishReclaimRequest
+	(*FinishReclaimResponse)(nil),   // 48: kith.v1.FinishReclaimResponse
+	(*HasLoginNameRequest)(nil),     // 49: kith.v1.HasLoginNameRequest
+	(*HasLoginNameResponse)(nil),    // 50: kith.v1.HasLoginNameResponse
+	(*MoveLoginNameRequest)(nil),    // 51: kith.v1.MoveLoginNameRequest
+	(*MoveLoginNameResponse)(nil),   // 52: kith.v1.MoveLoginNameResponse
+	(*RestoreAccessRequest)(nil),    // 53: kith.v1.RestoreAccessRequest
+	(*RestoreAccessResponse)(nil),   // 54: kith.v1.RestoreAccessResponse
+	(*RejectReclaimRequest)(nil),    // 55: kith.v1.RejectReclaimRequest
+	(*RejectReclaimResponse)(nil),   // 56: kith.v1.RejectReclaimResponse
+	(*Attempts)(nil),                // 57: kith.v1.Attempts
+	(*CredentialHolder)(nil),        // 58: kith.v1.CredentialHolder
+	(*FormerHolder)(nil),            // 59: kith.v1.FormerHolder
+	(*BarredName)(nil),              // 60: kith.v1.BarredName
+	(*KnownDevice)(nil),             // 61: kith.v1.KnownDevice
+	(*Reclaim)(nil),                 // 62: kith.v1.Reclaim
+	(*UsedProof)(nil),               // 63: kith.v1.UsedProof
+	(*FormerName)(nil),              // 64: kith.v1.FormerName
+	(*NewNumber)(nil),               // 65: kith.v1.NewNumber
+	(*Attempts_Attempt)(nil),        // 66: kith.v1.Attempts.Attempt
+	(*Credential)(nil),              // 67: kith.v1.Credential
+	(Credential_Method)(0),          // 68: kith.v1.Credential.Method
+	(*SecondFactor)(nil),            // 69: kith.v1.SecondFactor
+	(*SecurityEntry)(nil),           // 70: kith.v1.SecurityEntry
 }
 var file_actors_feature_signin_logins_proto_depIdxs = []int32{
-	66, // 0: kith.v1.VerifiedProof.credential:type_name -> kith.v1.Credential
+	67, // 0: kith.v1.VerifiedProof.credential:type_name -> kith.v1.Credential
 	0,  // 1: kith.v1.Ticket.use:type_name -> kith.v1.Ticket.Use
 	1,  // 2: kith.v1.Ticket.proves:type_name -> kith.v1.VerifiedProof
-	67, // 3: kith.v1.BeginAttemptRequest.method:type_name -> kith.v1.Credential.Method
-	66, // 4: kith.v1.GetLoginStateResponse.credentials:type_name -> kith.v1.Credential
-	63, // 5: kith.v1.GetLoginStateResponse.former:type_name -> kith.v1.FormerName
-	66, // 6: kith.v1.CreateAccountRequest.first:type_name -> kith.v1.Credential
+	68, // 3: kith.v1.BeginAttemptRequest.method:type_name -> kith.v1.Credential.Method
+	67, // 4: kith.v1.GetLoginStateResponse.credentials:type_name -> kith.v1.Credential
+	64, // 5: kith.v1.GetLoginStateResponse.former:type_name -> kith.v1.FormerName
+	67, // 6: kith.v1.CreateAccountRequest.first:type_name -> kith.v1.Credential
 	1,  // 7: kith.v1.SignInDeviceRequest.first:type_name -> kith.v1.VerifiedProof
 	1,  // 8: kith.v1.SignInDeviceRequest.second:type_name -> kith.v1.VerifiedProof
-	24, // 9: kith.v1.SignInDeviceRequest.region:type_name -> kith.v1.Region
-	68, // 10: kith.v1.SignInDeviceResponse.second_factor:type_name -> kith.v1.SecondFactor
+	25, // 9: kith.v1.SignInDeviceRequest.region:type_name -> kith.v1.Region
+	69, // 10: kith.v1.SignInDeviceResponse.second_factor:type_name -> kith.v1.SecondFactor
 	1,  // 11: kith.v1.ConfirmLoginRequest.proved:type_name -> kith.v1.VerifiedProof
 	1,  // 12: kith.v1.StoreCredentialRequest.proved:type_name -> kith.v1.VerifiedProof
 	1,  // 13: kith.v1.AskResetRequest.first:type_name -> kith.v1.VerifiedProof
-	66, // 14: kith.v1.RestoreAccessRequest.credential:type_name -> kith.v1.Credential
+	67, // 14: kith.v1.RestoreAccessRequest.credential:type_name -> kith.v1.Credential
 	1,  // 15: kith.v1.RejectReclaimRequest.proved:type_name -> kith.v1.VerifiedProof
-	65, // 16: kith.v1.Attempts.attempts:type_name -> kith.v1.Attempts.Attempt
-	69, // 17: kith.v1.KnownDevice.unusual:type_name -> kith.v1.SecurityEntry
-	24, // 18: kith.v1.KnownDevice.region:type_name -> kith.v1.Region
-	69, // 19: kith.v1.KnownDevice.reminder:type_name -> kith.v1.SecurityEntry
-	66, // 20: kith.v1.Reclaim.credential:type_name -> kith.v1.Credential
-	66, // 21: kith.v1.FormerName.credential:type_name -> kith.v1.Credential
-	66, // 22: kith.v1.NewNumber.credential:type_name -> kith.v1.Credential
+	66, // 16: kith.v1.Attempts.attempts:type_name -> kith.v1.Attempts.Attempt
+	70, // 17: kith.v1.KnownDevice.unusual:type_name -> kith.v1.SecurityEntry
+	25, // 18: kith.v1.KnownDevice.region:type_name -> kith.v1.Region
+	70, // 19: kith.v1.KnownDevice.reminder:type_name -> kith.v1.SecurityEntry
+	67, // 20: kith.v1.Reclaim.credential:type_name -> kith.v1.Credential
+	67, // 21: kith.v1.FormerName.credential:type_name -> kith.v1.Credential
+	67, // 22: kith.v1.NewNumber.credential:type_name -> kith.v1.Credential
 	3,  // 23: kith.v1.Logins.Begin:input_type -> kith.v1.BeginAttemptRequest
 	5,  // 24: kith.v1.Logins.Try:input_type -> kith.v1.TryCodeRequest
 	7,  // 25: kith.v1.Logins.Withdraw:input_type -> kith.v1.WithdrawAttemptRequest
-	9,  // 26: kith.v1.Logins.Holder:input_type -> kith.v1.NameHolderRequest
-	11, // 27: kith.v1.Logins.Claim:input_type -> kith.v1.ClaimLoginNameRequest
-	13, // 28: kith.v1.Logins.Release:input_type -> kith.v1.ReleaseNameRequest
-	15, // 29: kith.v1.Logins.SetFormerHolder:input_type -> kith.v1.SetFormerHolderRequest
-	17, // 30: kith.v1.Logins.Bar:input_type -> kith.v1.BarNameRequest
-	19, // 31: kith.v1.Logins.GetState:input_type -> kith.v1.GetLoginStateRequest
-	21, // 32: kith.v1.Logins.Create:input_type -> kith.v1.CreateAccountRequest
-	23, // 33: kith.v1.Logins.SignInDevice:input_type -> kith.v1.SignInDeviceRequest
-	26, // 34: kith.v1.Logins.Rotate:input_type -> kith.v1.RotateRequest
-	28, // 35: kith.v1.Logins.Confirm:input_type -> kith.v1.ConfirmLoginRequest
-	30, // 36: kith.v1.Logins.StoreCredential:input_type -> kith.v1.StoreCredentialRequest
-	32, // 37: kith.v1.Logins.NameLost:input_type -> kith.v1.LoginNameLostRequest
-	34, // 38: kith.v1.Logins.MayRename:input_type -> kith.v1.MayRenameRequest
-	36, // 39: kith.v1.Logins.Remind:input_type -> kith.v1.RemindOfDeviceRequest
-	38, // 40: kith.v1.Logins.AskReset:input_type -> kith.v1.AskResetRequest
-	40, // 41: kith.v1.Logins.EndReset:input_type -> kith.v1.EndResetRequest
-	42, // 42: kith.v1.Logins.TakeNewNumber:input_type -> kith.v1.TakeNewNumberRequest
-	44, // 43: kith.v1.Logins.UsesNumber:input_type -> kith.v1.UsesNumberRequest
-	46, // 44: kith.v1.Logins.FinishReclaim:input_type -> kith.v1.FinishReclaimRequest
-	48, // 45: kith.v1.Logins.HasLoginName:input_type -> kith.v1.HasLoginNameRequest
-	50, // 46: kith.v1.Logins.MoveLoginName:input_type -> kith.v1.MoveLoginNameRequest
-	52, // 47: kith.v1.Logins.RestoreAccess:input_type -> kith.v1.RestoreAccessRequest
-	54, // 48: kith.v1.Logins.RejectReclaim:input_type -> kith.v1.RejectReclaimRequest
-	4,  // 49: kith.v1.Logins.Begin:output_type -> kith.v1.BeginAttemptResponse
-	6,  // 50: kith.v1.Logins.Try:output_type -> kith.v1.TryCodeResponse
-	8,  // 51: kith.v1.Logins.Withdraw:output_type -> kith.v1.WithdrawAttemptResponse
-	10, // 52: kith.v1.Logins.Holder:output_type -> kith.v1.NameHolderResponse
-	12, // 53: kith.v1.Logins.Claim:output_type -> kith.v1.ClaimLoginNameResponse
-	14, // 54: kith.v1.Logins.Release:output_type -> kith.v1.ReleaseNameResponse
-	16, // 55: kith.v1.Logins.SetFormerHolder:output_type -> kith.v1.SetFormerHolderResponse
-	18, // 56: kith.v1.Logins.Bar:output_type -> kith.v1.BarNameResponse
-	20, // 57: kith.v1.Logins.GetState:output_type -> kith.v1.GetLoginStateResponse
-	22, // 58: kith.v1.Logins.Create:output_type -> kith.v1.CreateAccountResponse
-	25, // 59: kith.v1.Logins.SignInDevice:output_type -> kith.v1.SignInDeviceResponse
-	27, // 60: kith.v1.Logins.Rotate:output_type -> kith.v1.RotateResponse
-	29, // 61: kith.v1.Logins.Confirm:output_type -> kith.v1.ConfirmLoginResponse
-	31, // 62: kith.v1.Logins.StoreCredential:output_type -> kith.v1.StoreCredentialResponse
-	33, // 63: kith.v1.Logins.NameLost:output_type -> kith.v1.LoginNameLostResponse
-	35, // 64: kith.v1.Logins.MayRename:output_type -> kith.v1.MayRenameResponse
-	37, // 65: kith.v1.Logins.Remind:output_type -> kith.v1.RemindOfDeviceResponse
-	39, // 66: kith.v1.Logins.AskReset:output_type -> kith.v1.AskResetResponse
-	41, // 67: kith.v1.Logins.EndReset:output_type -> kith.v1.EndResetResponse
-	43, // 68: kith.v1.Logins.TakeNewNumber:output_type -> kith.v1.TakeNewNumberResponse
-	45, // 69: kith.v1.Logins.UsesNumber:output_type -> kith.v1.UsesNumberResponse
-	47, // 70: kith.v1.Logins.FinishReclaim:output_type -> kith.v1.FinishReclaimResponse
-	49, // 71: kith.v1.Logins.HasLoginName:output_type -> kith.v1.HasLoginNameResponse
-	51, // 72: kith.v1.Logins.MoveLoginName:output_type -> kith.v1.MoveLoginNameResponse
-	53, // 73: kith.v1.Logins.RestoreAccess:output_type -> kith.v1.RestoreAccessResponse
-	55, // 74: kith.v1.Logins.RejectReclaim:output_type -> kith.v1.RejectReclaimResponse
-	49, // [49:75] is the sub-list for method output_type
-	23, // [23:49] is the sub-list for method input_type
+	10, // 26: kith.v1.Logins.Holder:input_type -> kith.v1.NameHolderRequest
+	9,  // 27: kith.v1.Logins.Identify:input_type -> kith.v1.IdentifyLoginRequest
+	12, // 28: kith.v1.Logins.Claim:input_type -> kith.v1.ClaimLoginNameRequest
+	14, // 29: kith.v1.Logins.Release:input_type -> kith.v1.ReleaseNameRequest
+	16, // 30: kith.v1.Logins.SetFormerHolder:input_type -> kith.v1.SetFormerHolderRequest
+	18, // 31: kith.v1.Logins.Bar:input_type -> kith.v1.BarNameRequest
+	20, // 32: kith.v1.Logins.GetState:input_type -> kith.v1.GetLoginStateRequest
+	22, // 33: kith.v1.Logins.Create:input_type -> kith.v1.CreateAccountRequest
+	24, // 34: kith.v1.Logins.SignInDevice:input_type -> kith.v1.SignInDeviceRequest
+	27, // 35: kith.v1.Logins.Rotate:input_type -> kith.v1.RotateRequest
+	29, // 36: kith.v1.Logins.Confirm:input_type -> kith.v1.ConfirmLoginRequest
+	31, // 37: kith.v1.Logins.StoreCredential:input_type -> kith.v1.StoreCredentialRequest
+	33, // 38: kith.v1.Logins.NameLost:input_type -> kith.v1.LoginNameLostRequest
+	35, // 39: kith.v1.Logins.MayRename:input_type -> kith.v1.MayRenameRequest
+	37, // 40: kith.v1.Logins.Remind:input_type -> kith.v1.RemindOfDeviceRequest
+	39, // 41: kith.v1.Logins.AskReset:input_type -> kith.v1.AskResetRequest
+	41, // 42: kith.v1.Logins.EndReset:input_type -> kith.v1.EndResetRequest
+	43, // 43: kith.v1.Logins.TakeNewNumber:input_type -> kith.v1.TakeNewNumberRequest
+	45, // 44: kith.v1.Logins.UsesNumber:input_type -> kith.v1.UsesNumberRequest
+	47, // 45: kith.v1.Logins.FinishReclaim:input_type -> kith.v1.FinishReclaimRequest
+	49, // 46: kith.v1.Logins.HasLoginName:input_type -> kith.v1.HasLoginNameRequest
+	51, // 47: kith.v1.Logins.MoveLoginName:input_type -> kith.v1.MoveLoginNameRequest
+	53, // 48: kith.v1.Logins.RestoreAccess:input_type -> kith.v1.RestoreAccessRequest
+	55, // 49: kith.v1.Logins.RejectReclaim:input_type -> kith.v1.RejectReclaimRequest
+	4,  // 50: kith.v1.Logins.Begin:output_type -> kith.v1.BeginAttemptResponse
+	6,  // 51: kith.v1.Logins.Try:output_type -> kith.v1.TryCodeResponse
+	8,  // 52: kith.v1.Logins.Withdraw:output_type -> kith.v1.WithdrawAttemptResponse
+	11, // 53: kith.v1.Logins.Holder:output_type -> kith.v1.NameHolderResponse
+	11, // 54: kith.v1.Logins.Identify:output_type -> kith.v1.NameHolderResponse
+	13, // 55: kith.v1.Logins.Claim:output_type -> kith.v1.ClaimLoginNameResponse
+	15, // 56: kith.v1.Logins.Release:output_type -> kith.v1.ReleaseNameResponse
+	17, // 57: kith.v1.Logins.SetFormerHolder:output_type -> kith.v1.SetFormerHolderResponse
+	19, // 58: kith.v1.Logins.Bar:output_type -> kith.v1.BarNameResponse
+	21, // 59: kith.v1.Logins.GetState:output_type -> kith.v1.GetLoginStateResponse
+	23, // 60: kith.v1.Logins.Create:output_type -> kith.v1.CreateAccountResponse
+	26, // 61: kith.v1.Logins.SignInDevice:output_type -> kith.v1.SignInDeviceResponse
+	28, // 62: kith.v1.Logins.Rotate:output_type -> kith.v1.RotateResponse
+	30, // 63: kith.v1.Logins.Confirm:output_type -> kith.v1.ConfirmLoginResponse
+	32, // 64: kith.v1.Logins.StoreCredential:output_type -> kith.v1.StoreCredentialResponse
+	34, // 65: kith.v1.Logins.NameLost:output_type -> kith.v1.LoginNameLostResponse
+	36, // 66: kith.v1.Logins.MayRename:output_type -> kith.v1.MayRenameResponse
+	38, // 67: kith.v1.Logins.Remind:output_type -> kith.v1.RemindOfDeviceResponse
+	40, // 68: kith.v1.Logins.AskReset:output_type -> kith.v1.AskResetResponse
+	42, // 69: kith.v1.Logins.EndReset:output_type -> kith.v1.EndResetResponse
+	44, // 70: kith.v1.Logins.TakeNewNumber:output_type -> kith.v1.TakeNewNumberResponse
+	46, // 71: kith.v1.Logins.UsesNumber:output_type -> kith.v1.UsesNumberResponse
+	48, // 72: kith.v1.Logins.FinishReclaim:output_type -> kith.v1.FinishReclaimResponse
+	50, // 73: kith.v1.Logins.HasLoginName:output_type -> kith.v1.HasLoginNameResponse
+	52, // 74: kith.v1.Logins.MoveLoginName:output_type -> kith.v1.MoveLoginNameResponse
+	54, // 75: kith.v1.Logins.RestoreAccess:output_type -> kith.v1.RestoreAccessResponse
+	56, // 76: kith.v1.Logins.RejectReclaim:output_type -> kith.v1.RejectReclaimResponse
+	50, // [50:77] is the sub-list for method output_type
+	23, // [23:50] is the sub-list for method input_type
 	23, // [23:23] is the sub-list for extension type_name
 	23, // [23:23] is the sub-list for extension extendee
 	0,  // [0:23] is the sub-list for field type_name
@@ -4020,7 +4070,7 @@ func file_actors_feature_signin_logins_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_signin_logins_proto_rawDesc), len(file_actors_feature_signin_logins_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   65,
+			NumMessages:   66,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

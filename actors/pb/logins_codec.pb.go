@@ -71,6 +71,16 @@ func (m *WithdrawAttemptResponse) CloneVT() *WithdrawAttemptResponse {
 	return ProtoClone(m).(*WithdrawAttemptResponse)
 }
 
+func (m *IdentifyLoginRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *IdentifyLoginRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *IdentifyLoginRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *IdentifyLoginRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *IdentifyLoginRequest) CloneVT() *IdentifyLoginRequest {
+	return ProtoClone(m).(*IdentifyLoginRequest)
+}
+
 func (m *NameHolderRequest) SizeVT() int                { return ProtoSize(m) }
 func (m *NameHolderRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
 func (m *NameHolderRequest) MarshalToSizedBufferVT(b []byte) (int, error) {

@@ -31,6 +31,9 @@ func Impose(tx *entity.Tx, c *pb.Case, s *pb.Sanction) {
 	if !s.Automated {
 		s.Reviewer, s.TribeId = AboutHash(tx, Actor(tx)), decidingTribe(tx, c)
 	}
+	if s.TribeId != 0 && tx.Caller().Limited { // The author may be a stranger to this moderator.
+		s.Statement = ""
+	}
 	tx.Tell(entity.User(tx.Self().Tenant, c.About), &pb.ImposeSanctionRequest{Sanction: s})
 }
 

@@ -11,7 +11,7 @@ func TestStaff_AddRemoveAndList(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, t.TempDir())
 	s.OpenDirect(t)
-	s.MustCall(t, "ann", "Profiles.SetUsername", `{"username":"ann_lee"}`, new(any))
+	s.MustCall(t, "ann", "Profiles.ClaimName", `{"username":"ann_lee"}`, new(any))
 	flags := StaffFlags{AdminFlags: s.adminFlags()}
 	for _, step := range []struct {
 		command interface{ Execute(io.Writer) error }

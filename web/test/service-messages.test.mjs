@@ -72,6 +72,15 @@ browserTest('service messages: an incident notice arrives in the app and by emai
   await pia.page.getByRole('listitem').getByText('Recipients: 3 · Not subscribed: 1').waitFor();
   await fixture.screenshot(pia, 'service-messages');
 
+  // Staff can find the sender of a reply by their address.
+  await goTo(pia.page, '#/staff');
+  await pia.page.getByRole('link', { name: 'Letters and orders' }).click();
+  const letter = pia.page.getByRole('form', { name: 'Letters and orders' });
+  for (const [i, text] of [address, 'Asks for a copy.', 'Confirmed by email.'].entries())
+    await letter.getByRole('textbox').nth(i).fill(text);
+  await letter.getByRole('button').last().click();
+  await pia.page.getByRole('button', { name: 'Export data' }).waitFor();
+
   await openHelp(ann.page);
   await ann.page.getByRole('button', { name: 'Security notices' }).click();
   await ann.page.getByRole('dialog').getByText(notice['What happened']).waitFor();

@@ -10,6 +10,7 @@ import (
 	"kith/actors/entity"
 	"kith/actors/mutant"
 	"kith/actors/pb"
+	"kith/actors/trust"
 	"kith/actors/user"
 )
 
@@ -85,6 +86,9 @@ func widens(old, row *pb.PostSettings) bool {
 func mayWiden(tx *entity.Tx, me *pb.Member, seq uint64, exposes bool) error {
 	if !conversation.Can(tx, me, pb.Right_SEND) {
 		return errCannotWidenAudience
+	}
+	if tx.Caller().Limited {
+		return trust.ErrAccountLimited
 	}
 	if exposes {
 		return errPostHasResponses

@@ -17,7 +17,7 @@ func quote(v *entity.View, req *pb.QuoteReportedRequest) (resp *pb.QuoteReported
 	resp = &pb.QuoteReportedResponse{}
 	switch {
 	case req.Seq == 0:
-		resp.Report, err = quoteConversation(v, req.Link)
+		resp.Report, err = quoteConversation(v, req)
 	case conversation.HasPosts(v) || req.ItemId != 0:
 		resp.Report, err = quotePost(v, req)
 	default:
@@ -33,9 +33,9 @@ func quote(v *entity.View, req *pb.QuoteReportedRequest) (resp *pb.QuoteReported
 }
 
 // quoteConversation returns a report about the conversation itself, for which its owner is responsible.
-func quoteConversation(v *entity.View, link string) (*pb.FileReportRequest, error) {
+func quoteConversation(v *entity.View, req *pb.QuoteReportedRequest) (*pb.FileReportRequest, error) {
 	info := conversation.Of(v)
-	if info == nil || info.DissolvedAt != 0 || !knowsConversation(v, link) {
+	if info == nil || info.DissolvedAt != 0 || !knowsConversation(v, req.Link) {
 		return nil, conversation.ErrNotFound
 	}
 	subject := &pb.CaseSubject{ConversationId: v.Self().ID}
@@ -62,6 +62,9 @@ func quoteConversation(v *entity.View, link string) (*pb.FileReportRequest, erro
 	if photo := cmp.Or(t.Cover.GetMedia().GetRef(), info.Photo); photo != "" { // A separate entry, so that its uploader's erasure finds it.
 		uploader := conversation.Name(v, cmp.Or(t.CoverBy, info.PhotoBy))
 		report.Evidence = append(report.Evidence, &pb.CaseEntry{Author: uploader, Evidence: &pb.Evidence{Content: description(photo)}})
+	}
+	if _, scope, err := conversation.RequireReaderOrVisitor(v); err == nil && !info.Encrypted && (req.IncludeEarlier || conversation.IsPublic(v)) {
+		report.Evidence = append(report.Evidence, earlierMessages(v, scope, scope.Last(v.Head().Seq)+1)...)
 	}
 	return report, nil
 }

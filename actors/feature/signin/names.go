@@ -8,6 +8,7 @@ import (
 	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/actors/policy"
+	"kith/actors/trust"
 )
 
 // reservedFor is how long a login name is reserved during sign-up. The reservation ensures that concurrent
@@ -49,6 +50,19 @@ func holder(v *entity.View, _ *pb.NameHolderRequest) (*pb.NameHolderResponse, er
 		resp.FormerUserIds = append(resp.FormerUserIds, f.UserId)
 	}
 	return resp, nil
+}
+
+// identify marks its audit entry as confidential, because it may precede a confidential order.
+func identify(tx *entity.Tx, req *pb.IdentifyLoginRequest) (*pb.NameHolderResponse, error) {
+	if err := trust.RequireRole(tx, pb.StaffMember_PRIVACY); err != nil {
+		return nil, err
+	}
+	found, err := entity.Ask[*pb.NameHolderResponse](tx, &pb.NameHolderRequest{Name: req.Name})
+	if err != nil {
+		return nil, err
+	}
+	trust.Audit(tx, "user.find", &pb.Case{Queue: pb.StaffMember_PRIVACY, About: found.UserId, Confidential: true})
+	return &pb.NameHolderResponse{UserId: found.UserId}, nil
 }
 
 // claim assigns a login name. If two users claim it, the loser is told to remove the credential. An

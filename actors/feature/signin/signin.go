@@ -28,6 +28,7 @@ var Feature = entity.Feature{Name: "signin", Parts: []entity.Part{
 	entity.Command(withdraw),
 
 	entity.Query(holder),
+	entity.Command(identify),
 	entity.Command(claim),
 	entity.Command(release),
 	entity.Command(setFormerHolder),

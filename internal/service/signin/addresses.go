@@ -55,6 +55,15 @@ func (rq *request) address(text string) (string, *pb.Credential, error) {
 	return "", nil, errInvalidEmailOrPhone
 }
 
+func (rq *request) findUser(req *pb.FindUserByAddressRequest) (*pb.FindUserByAddressResponse, error) {
+	_, credential, err := rq.address(req.Address)
+	if err != nil {
+		return nil, err
+	}
+	found, err := call[*pb.NameHolderResponse](rq, rq.Caller, &pb.IdentifyLoginRequest{Name: credential.Name})
+	return &pb.FindUserByAddressResponse{UserId: found.GetUserId()}, err
+}
+
 // addressChallenge is like challenge for the results of address. The proof of an email address carries it in
 // encrypted form, so that the account can store it once it is verified.
 func (rq *request) addressChallenge(to string, c *pb.Credential) *pb.VerifiedProof {

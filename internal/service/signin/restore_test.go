@@ -51,3 +51,16 @@ func TestRestoreAccess_ReturnsAccountAfterApproval(t *testing.T) {
 		})
 	}
 }
+
+func TestFindUser_RequiresPrivacyRole(t *testing.T) {
+	t.Parallel()
+	fx, ann := settled(t, annMail)
+	pia := fx.app().signIn("pia@example.org").locks()
+	pia.refused(&pb.FindUserByAddressRequest{Address: annMail}, entity.Denied)
+	fx.moderate(&pb.GrantStaffRolesRequest{UserId: pia.tokens.UserId, Roles: []pb.StaffMember_Role{pb.StaffMember_PRIVACY}})
+	for address, want := range map[string]string{annMail: ann.tokens.UserId, newMail: ""} {
+		if got := pia.do(&pb.FindUserByAddressRequest{Address: address}).(*pb.FindUserByAddressResponse).UserId; got != want {
+			t.Errorf("FindUser(%s) = %q, want %q", address, got, want)
+		}
+	}
+}

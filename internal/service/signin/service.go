@@ -190,6 +190,8 @@ func (s *Service) Answer(from *httpapi.RequestInfo, req proto.Message) (proto.Me
 		return rq.setPassword(req)
 	case *pb.ShowLinkRequest:
 		return rq.showLink(req)
+	case *pb.FindUserByAddressRequest:
+		return rq.findUser(req)
 	case *pb.UserTokenRequest:
 		return rq.userToken(req)
 	}

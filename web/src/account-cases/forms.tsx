@@ -3,13 +3,14 @@
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { call } from '../api/socket.ts';
+import { findUser } from '../cases/find-user.ts';
 import { joinLabels } from '../cases/labels.ts';
 import type { CasePanelProps, OutcomeFieldsProps } from '../cases/types.ts';
 import { toPerson } from '../route.ts';
 import { useQuery } from '../tribes/queries.ts';
 import { strings } from './strings.ts';
 
-/** How long to wait after a keystroke before looking up a username, in ms. */
+/** How long to wait after a keystroke before looking up a user, in ms. */
 const lookupDelay = 400;
 
 export const CorrectAgeFields = ({ case: c, set }: OutcomeFieldsProps) => (
@@ -48,11 +49,10 @@ export function RestoreAccessFields({ decision, set }: OutcomeFieldsProps) {
   const typed = useSignal('');
   const text = typed.value.trim();
   useEffect(() => {
-    if (!text.startsWith('@')) return;
     const lookUp = async () => {
       // If the lookup fails, the text is submitted as typed, and the server's error explains the problem.
-      const found = await call('Profiles.Find', { username: text.slice(1) }).catch(() => undefined);
-      if (found?.user_id && typed.peek().trim() === text) set({ lost_user_id: found.user_id });
+      const id = await findUser(text);
+      if (id !== text && typed.peek().trim() === text) set({ lost_user_id: id });
     };
     const timer = setTimeout(lookUp, lookupDelay);
     return () => clearTimeout(timer);

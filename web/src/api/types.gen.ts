@@ -1774,6 +1774,11 @@ export interface Methods {
    * needed and no devices are signed out.
    */
   'Credentials.StopReclaim': [StopReclaimRequest, StopReclaimResponse];
+  /**
+   * FindUser returns the user who signs in with an email address or a phone number, so that staff can open a
+   * case for a letter or an order. It requires the privacy role, and the audit log records every lookup.
+   */
+  'Credentials.FindUser': [FindUserByAddressRequest, FindUserByAddressResponse];
   /** Log returns a page of the caller's security log, newest first. */
   'Credentials.Log': [SecurityLogRequest, SecurityLogResponse];
   /** List returns the caller's installed packs and recently sent stickers. */
@@ -10907,6 +10912,16 @@ export interface StopReclaimRequest {
 }
 
 export type StopReclaimResponse = Record<string, never>;
+
+export interface FindUserByAddressRequest {
+  /** An email address, or a phone number with its country code. */
+  address?: string;
+}
+
+export interface FindUserByAddressResponse {
+  /** Empty if no user signs in with the address. */
+  user_id?: string;
+}
 
 export interface SecurityLogRequest {
   cursor?: string;

@@ -4,9 +4,9 @@ import { report } from './open.ts';
 import type { ReportTarget } from './types.ts';
 
 /** ReportRow is the "Report" row of a profile or of a chat's details. */
-export const ReportRow = (target: ReportTarget) => (
+export const ReportRow = ({ hasEarlier, ...target }: ReportTarget & { hasEarlier?: boolean }) => (
   <li>
-    <button class="wide" onClick={() => report(target)}>
+    <button class="wide" onClick={() => report(target, { hasEarlier })}>
       <Icon name="flag" />
       {t.report}
     </button>

@@ -62,7 +62,9 @@ export function GroupDetails({ dialog: d }: { dialog: Dialog }) {
               quiet
             />
           )}
-          {d.info?.role !== 'OWNER' && <ReportRow conversation_id={conversation} />}
+          {d.info?.role !== 'OWNER' && (
+            <ReportRow conversation_id={conversation} hasEarlier={!d.info?.encrypted && !d.info?.username} />
+          )}
           <Leave dialog={d} />
         </Rows>
         <Lazy load={() => import('./member-tabs.tsx')} what="MemberTabs" props={{ dialog: d, group }} />

@@ -2,8 +2,8 @@
 
 import { useSignal } from '@preact/signals';
 import type { OpenCaseRequest } from '../api/types.gen.ts';
-import { request } from '../cases/api.ts';
-import { FormError, TextArea, useCommand } from '../cases/forms.tsx';
+import { findUser } from '../cases/find-user.ts';
+import { TextArea, useCommand } from '../cases/forms.tsx';
 import { navigate, toStaff } from '../route.ts';
 import type { Section } from '../staff/sections.ts';
 import { Radio, Rows, Select, Switch } from '../ui/rows.tsx';
@@ -12,12 +12,6 @@ import { strings } from './strings.ts';
 
 export const newCaseSection: Section = { icon: 'letter', roles: ['PRIVACY'], title: () => strings.newCase, Page };
 
-/** resolveUser returns the user ID for an ID or an @username, or undefined if the username is not found. */
-async function resolveUser(input: string) {
-  if (!input.startsWith('@')) return input;
-  return (await request('Profiles.Find', { username: input.slice(1) }).catch(() => undefined))?.user_id;
-}
-
 function Page() {
   const draft = useSignal<Partial<OpenCaseRequest>>({ kind: 'RIGHTS', right: 'ACCESS', confidential: true });
   const set = (patch: Partial<OpenCaseRequest>) => {
@@ -25,13 +19,10 @@ function Page() {
   };
   const { kind, text, right, identity_check, due_at, confidential } = draft.value;
   const isLetter = kind === 'RIGHTS';
-  const lookupError = useSignal('');
   const { run, busy, error } = useCommand();
   async function submit(event: Event) {
     event.preventDefault();
-    const user_id = await resolveUser(draft.value.user_id!.trim());
-    lookupError.value = user_id ? '' : strings.userNotFound;
-    if (!user_id) return;
+    const user_id = await findUser(draft.value.user_id!.trim());
     const opened = await run('Cases.Open', {
       kind,
       user_id,
@@ -87,7 +78,6 @@ function Page() {
           />
         )}
       </Rows>
-      <FormError text={lookupError.value} />
       {error}
       <button class="button main" aria-disabled={busy}>
         {strings.openCase}

@@ -63,10 +63,11 @@ export function CaseHistory({ case: c, entries }: LoadedCase) {
   );
 }
 
-function Entry({ type, author, text, at, reason, decision }: CaseEntry) {
+function Entry({ type, author, text, at, reason, decision, staff_only }: CaseEntry) {
   const Details = type !== 'REJECTION' && decision && outcomes[decision.outcome!]?.Details;
   const title = joinLabels(
     actorName(author),
+    !staff_only && type !== 'MESSAGE' && type !== 'REPORT' && strings.tribeModerator,
     label(strings.entries, type),
     label(common.reasons, reason),
     label(strings.outcomes, decision?.outcome),

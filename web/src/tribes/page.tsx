@@ -89,12 +89,12 @@ export function Page({ of, seq, tag, up }: { of: string; seq?: number; tag?: str
               <Icon name="search" />
             </button>
           )}
-          {d && of !== me.value && (
+          {of !== me.value && (
             <button
               class="icon"
               aria-label={strings.reportPage}
               aria-haspopup="dialog"
-              onClick={() => report({ conversation_id: conversation }, { author: of })}
+              onClick={() => report(d ? { conversation_id: conversation } : { user_id: of }, { author: of })}
             >
               <Icon name="flag" />
             </button>

@@ -11,7 +11,7 @@ export const en = {
   birthDate: 'Verified date of birth',
   birthDateHint: 'Enter the verified date of birth. Only the age group is stored.',
   eraseHint: 'The account and its data are erased as soon as this is approved. This can’t be undone.',
-  lostAccount: 'Lost account: user ID or @username',
+  lostAccount: 'Lost account: user ID, @username, email or phone',
   accountToRestore: 'Account to restore:',
   restoreHint:
     'Make sure that the requester is the owner. Their sign-in method replaces all others on the lost account, including two-step verification.',

@@ -13,7 +13,7 @@ export const zh: Strings = {
   birthDate: '已核实的出生日期',
   birthDateHint: '请输入已核实的出生日期。系统仅保存年龄段。',
   eraseHint: '批准后将立即注销账号并删除其数据，此操作无法撤销。',
-  lostAccount: '丢失的账号：用户 ID 或 @用户名',
+  lostAccount: '丢失的账号：用户 ID、@用户名、邮箱或手机号',
   accountToRestore: '要恢复的账号：',
   restoreHint: '请确认申请人是账号所有者。其登录方式将取代丢失账号的所有登录方式，包括两步验证。',
 };

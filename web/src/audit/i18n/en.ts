@@ -60,6 +60,7 @@ export const en = {
     'staff.set': 'Changed staff roles',
     'staff.remove': 'Removed staff roles',
     'user.list': 'Listed users',
+    'user.find': 'Looked up a user by address',
     'user.view': 'Viewed account details',
     'user.token': 'Issued a sign-in token',
     'user.export': 'Exported account data',

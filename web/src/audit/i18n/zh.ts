@@ -60,6 +60,7 @@ export const zh: Strings = {
     'staff.set': '更改了工作人员角色',
     'staff.remove': '移除了工作人员角色',
     'user.list': '查看了用户列表',
+    'user.find': '按地址查找用户',
     'user.view': '查看了账号详情',
     'user.token': '签发了登录令牌',
     'user.export': '导出了账号数据',

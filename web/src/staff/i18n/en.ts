@@ -12,6 +12,7 @@ export const en = {
   },
   tools: 'Staff tools',
   reports: 'Reports',
+  tribeModerator: 'Tribe moderator',
   backToTribe: 'Back to tribe',
   openCases: 'Open cases',
   emptyQueue: 'No open cases',

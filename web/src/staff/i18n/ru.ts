@@ -11,6 +11,7 @@ export const ru: Strings = {
   },
   tools: 'Инструменты',
   reports: 'Жалобы',
+  tribeModerator: 'Модератор племени',
   backToTribe: 'Назад в племя',
   openCases: 'Открытые обращения',
   emptyQueue: 'Открытых обращений нет',

@@ -11,6 +11,7 @@ export const zh: Strings = {
   },
   tools: '管理工具',
   reports: '举报',
+  tribeModerator: '部落管理员',
   backToTribe: '返回部落',
   openCases: '待处理工单',
   emptyQueue: '没有待处理的工单',

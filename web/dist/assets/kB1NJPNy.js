@@ -1,1 +1,0 @@
-export{t as Picker,n as prepare}from"./kCWf7d2R.js";

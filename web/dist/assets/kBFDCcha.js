@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kDCcF35s.js","assets/first-BwH6eibm.js","assets/kXKyaHtl.js","assets/first-2Zym0pr7.css","assets/kX6jvYZ3.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kC8oZUQc.js";import{co as n}from"./first-BwH6eibm.js";var r=await t(t=>e(Object.assign({"./i18n/en.ts":()=>n(()=>import(`./kDCcF35s.js`),__vite__mapDeps([0,1,2,3])),"./i18n/ru.ts":()=>n(()=>import(`./kX6jvYZ3.js`),__vite__mapDeps([4,1,2,3])),"./i18n/zh.ts":()=>n(()=>import(`./kByNA_BQ.js`),[])}),`./i18n/${t}.ts`,3));export{r as t};

@@ -1,0 +1,1 @@
+export{t as EvidenceContent}from"./kXwD0OTk.js";

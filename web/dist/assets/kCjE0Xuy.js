@@ -1,0 +1,1 @@
+export{t as ShortcutSheet}from"./kBun0ypd.js";

@@ -1,1 +1,0 @@
-import{t as e}from"./kCAa9RSM.js";import{t}from"./kQW5Odts.js";import{Ca as n,Nr as r}from"./first-BwH6eibm.js";var i=({dialog:i})=>r(e,{dialog:i,group:t(i.conversation_id),first:n.value.at===`tribes`?n.value.path[2]:void 0});export{i as TribeMembers};

@@ -1,0 +1,1 @@
+export{t as Help}from"./kC4uirC0.js";

@@ -1,1 +1,0 @@
-import{Kt as e,Nr as t,jr as n,so as r}from"./first-BwH6eibm.js";var i=i=>t(`li`,{children:t(`button`,{class:`wide`,onClick:()=>e(i),children:[t(n,{name:`flag`}),r.report]})});export{i as t};

@@ -1,0 +1,1 @@
+export{Nt as canRefreshToken,Rt as refreshToken}from"./first-CZo4LxO-.js";

@@ -1,0 +1,1 @@
+export{t as MemberTabs}from"./kB8xfghv.js";

@@ -1,1 +1,0 @@
-export{t as MemberTabs}from"./kCAa9RSM.js";

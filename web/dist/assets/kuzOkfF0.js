@@ -1,1 +1,0 @@
-import{Eo as e,Ir as t,Oa as n,Ra as r,ka as i}from"./first-BwH6eibm.js";import{t as a}from"./kCWUlBFx.js";import{n as o}from"./kCfSdQfT.js";function s({path:[s,c=``,l]}){let u=r.value&&t.value!==`starting`;return e(()=>{u&&(location.replace(s===`link`?i(`encryption`):n(c)),s===`link`?a(c):o(c,l))},[u,s,c,l]),null}export{s as EncryptionLink};
