@@ -55,6 +55,24 @@ func (d *driver) planSupportCase() {
 	}
 }
 
+// planAgeCase plans a request to correct an age, for which an admin first appoints a reviewer.
+func (d *driver) planAgeCase() {
+	tenant, _ := d.w.core.Tenant("west") // This tenant's profile asks for ages.
+	key, admin, reviewer := entity.KeyCaller(tenant, "shop", ""), entity.UserCaller(tenant, "mia", "laptop"), entity.UserCaller(tenant, "ned", "laptop")
+	d.planOwn(key, &pb.GrantStaffRolesRequest{UserId: admin.User, Roles: []pb.StaffMember_Role{pb.StaffMember_ADMIN, pb.StaffMember_AUDITOR}})
+	d.planOwn(key, &pb.CreateUserRequest{UserId: reviewer.User})
+	d.pause()
+	d.planOwn(admin, &pb.SetStaffRolesRequest{UserId: reviewer.User, Roles: []pb.StaffMember_Role{pb.StaffMember_PRIVACY}})
+	id := d.planOpenCase(entity.UserCaller(tenant, "oli", "phone"), &pb.OpenCaseRequest{Kind: pb.Case_RIGHTS, Text: "wrong age"})
+	d.planOwn(reviewer, &pb.ClaimCaseRequest{CaseId: id})
+	d.pause()
+	d.planOwn(reviewer, &pb.ReviewAgeRequest{CaseId: id})
+	d.planDecision(reviewer, id, &pb.CaseDecision{Outcome: pb.CaseDecision_CORRECT_AGE, BirthDate: "1990-01-01", Statement: "done"})
+	for _, req := range []entity.Message{&pb.ListStaffRequest{}, &pb.ListAuditRequest{}, &pb.AuditCheckpointRequest{}} {
+		d.planOwn(admin, req)
+	}
+}
+
 // planSpam plans one text to enough strangers to open a case, which a moderator then confirms.
 func (d *driver) planSpam() {
 	moderator, _ := d.planStaff()

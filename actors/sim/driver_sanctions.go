@@ -25,7 +25,13 @@ func (d *driver) planAppeal() {
 	}
 	d.planOwn(who, &pb.AppealSanctionRequest{SanctionId: id, Text: "why?"})
 	d.pause()
-	if d.oneIn(2) {
+	switch d.w.rng.IntN(3) {
+	case 0:
 		d.planDecision(key, id, &pb.CaseDecision{Outcome: pb.CaseDecision_LIFT, Statement: "a mistake"})
+	case 1:
+		d.planOwn(key, &pb.ClaimCaseRequest{CaseId: id})
+		d.pause()
+		d.planOwn(key, &pb.SanctionHistoryRequest{CaseId: id})
+		d.planOwn(key, &pb.LiftSanctionRequest{CaseId: id, SanctionId: id, Text: "a mistake"})
 	}
 }
