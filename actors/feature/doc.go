@@ -291,6 +291,12 @@
 //   - Declare a label for the type's name. For a fixed title in data exports, also declare "title of
 //     TYPE".
 //
+// Moderation:
+//
+//   - If a person must decide something, open a case instead of adding a special rule: call
+//     trust.Report, and add a decision with trust.DefineOutcome (see ages/cases.go).
+//   - Start a method for staff with trust.RequireReviewer or trust.RequireRole, and call trust.Audit.
+//
 // Consent and deletion:
 //
 //   - Personal data that messaging does not need requires consent. Declare its purpose with

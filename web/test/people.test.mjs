@@ -200,7 +200,7 @@ browserTest(
       await contacts.check();
       assert.equal(
         await ann.getByRole('dialog').getByRole('switch').count(),
-        3,
+        5,
         'a guardian cannot allow people nearby, and this server has no assistants',
       );
       await ann.getByRole('button', { name: 'Allow', exact: true }).click();
