@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"os/exec"
 	"runtime"
 	"strings"
 	"syscall"
@@ -200,8 +201,21 @@ func usageOf(t *testing.T, n *Node) (u usage) {
 	return u
 }
 
+// TestTenants_IdleCost runs in its own process. The memory of earlier tests can be freed between two
+// measurements, which would distort the result by several megabytes.
 func TestTenants_IdleCost(t *testing.T) {
-	count := *idleTenants
+	if os.Getenv("TEST_ISOLATED") != "" {
+		checkIdleCost(t, *idleTenants)
+		return
+	}
+	child := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$", "-test.v", fmt.Sprint("-tenants=", *idleTenants))
+	child.Env = append(os.Environ(), "TEST_ISOLATED=1")
+	out, err := child.CombinedOutput()
+	t.Logf("%s", out)
+	must(t, err)
+}
+
+func checkIdleCost(t *testing.T, count int) {
 	var base usage
 	check := func(t *testing.T, n *Node, maxSeries int) {
 		u := usageOf(t, n)
