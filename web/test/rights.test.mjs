@@ -64,7 +64,7 @@ async function answerObjection(fixture, ann, pia) {
 async function correctByLetter(fixture, ann, pia) {
   const { page } = pia;
   await goTo(page, '#/staff/letters');
-  await page.getByLabel('User ID or @username').fill(ann.id);
+  await page.getByLabel('User ID, @username').fill(ann.id);
   await page.getByLabel('Sender, reference').fill('Her name is Anna');
   await page.getByLabel('How did you verify').fill('Saw her passport');
   await page.getByRole('button', { name: 'Open case' }).click();
@@ -81,7 +81,7 @@ async function holdAndDisclose(fixture, ann, pia, pat) {
   const { page } = pia;
   await goTo(page, '#/staff/letters');
   await page.getByRole('radio', { name: 'Legal order' }).check();
-  await page.getByLabel('User ID or @username').fill(ann.id);
+  await page.getByLabel('User ID, @username').fill(ann.id);
   await page.getByLabel('Sender, reference').fill('District court, order 17');
   await page.getByLabel('Deadline').fill(new Date(Date.now() + 7 * 86_400_000).toISOString().slice(0, 10));
   await fixture.screenshot(pia, 'rights-new-case');
