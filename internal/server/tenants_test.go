@@ -201,21 +201,24 @@ func usageOf(t *testing.T, n *Node) (u usage) {
 	return u
 }
 
-// TestTenants_IdleCost runs in its own process. The memory of earlier tests can be freed between two
-// measurements, which would distort the result by several megabytes.
-func TestTenants_IdleCost(t *testing.T) {
-	if os.Getenv("TEST_ISOLATED") != "" {
-		checkIdleCost(t, *idleTenants)
-		return
-	}
-	child := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$", "-test.v", fmt.Sprint("-tenants=", *idleTenants))
-	child.Env = append(os.Environ(), "TEST_ISOLATED=1")
-	out, err := child.CombinedOutput()
-	t.Logf("%s", out)
-	must(t, err)
+// runIsolated is like t.Run, but uses a new process. Otherwise, a node that an earlier test has stopped can be
+// freed between two measurements, which distorts the result by 10 MB.
+func runIsolated(t *testing.T, name string, test func(*testing.T)) {
+	t.Run(name, func(t *testing.T) {
+		if os.Getenv("TEST_ISOLATED") != "" {
+			test(t)
+			return
+		}
+		child := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$", "-test.v", fmt.Sprint("-tenants=", *idleTenants))
+		child.Env = append(os.Environ(), "TEST_ISOLATED=1")
+		out, err := child.CombinedOutput()
+		t.Logf("%s", out)
+		must(t, err)
+	})
 }
 
-func checkIdleCost(t *testing.T, count int) {
+func TestTenants_IdleCost(t *testing.T) {
+	count := *idleTenants
 	var base usage
 	check := func(t *testing.T, n *Node, maxSeries int) {
 		u := usageOf(t, n)
@@ -226,7 +229,7 @@ func checkIdleCost(t *testing.T, count int) {
 		}
 		wantPost(t, n, tokenFor(t, settingsOf(n.Tenants.Named("t99")).key, "t99", "ann"), "Dialogs.List", "{}", 200, "")
 	}
-	t.Run("stored", func(t *testing.T) {
+	runIsolated(t, "stored", func(t *testing.T) {
 		n, _, _ := reloadableNode(t, mainTenant)
 		base = usageOf(t, n)
 		all := make([]StoredTenant, count)
@@ -242,7 +245,7 @@ func checkIdleCost(t *testing.T, count int) {
 			t.Error("adding a tenant rebuilt another")
 		}
 	})
-	t.Run("configured", func(t *testing.T) {
+	runIsolated(t, "configured", func(t *testing.T) {
 		n, _, _ := reloadableNode(t, mainTenant)
 		base = usageOf(t, n)
 		n, _, _ = reloadableNode(t, mainTenant)
