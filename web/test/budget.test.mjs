@@ -34,6 +34,8 @@ for (const [locale, language] of Object.entries({ en: 'English', ru: 'Russian', 
         zone: 'UTC',
       });
       await ann.closesPage();
+      // The closed page may have cached an empty chat list, which would also load the "Get started" screen.
+      await ann.context.addInitScript((name) => location.host && indexedDB.deleteDatabase(name), `kith/demo/${ann.id}`);
       await ann.context.addInitScript(() => {
         globalThis.moved = [];
         new PerformanceObserver((list) => {
