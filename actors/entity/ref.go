@@ -109,6 +109,23 @@ func hashInput(purpose string, t Tenant, parts []string) []byte {
 	return b
 }
 
+// BotPrefix is the prefix of bots' user ids. Such ids cannot sign in, because bots use only the Bot API.
+// The bot's lowercase username follows, and then "~N" for the Nth bot to have that username: "bot~shop_bot"
+// or "bot~shop_bot~2".
+const BotPrefix = "bot~"
+
+// IsBot reports whether a user id is reserved for bots. The bot need not exist.
+func IsBot(userID string) bool { return strings.HasPrefix(userID, BotPrefix) }
+
+// BotUsername returns the lowercase username in a bot's user id.
+func BotUsername(botID string) string {
+	username, _, _ := strings.Cut(strings.TrimPrefix(botID, BotPrefix), "~")
+	return username
+}
+
+// BotCaller returns the Caller for a bot's requests.
+func BotCaller(t Tenant, botID string) Caller { return UserCaller(t, botID, "bot-api") }
+
 // An assistant is a user whose messages a language model writes. It joins conversations like any other
 // user, but its own entity has no rows and receives no tells. This avoids both a central list of its
 // contacts and a bottleneck.

@@ -899,6 +899,7 @@ type Member struct {
 	HiddenOrdinal uint64 `protobuf:"varint,19,opt,name=hidden_ordinal,json=hiddenOrdinal,proto3" json:"hidden_ordinal,omitempty"` // The message count at hidden_through.
 	ChatDeleted   bool   `protobuf:"varint,20,opt,name=chat_deleted,json=chatDeleted,proto3" json:"chat_deleted,omitempty"`       // Whether the member also removed the chat from their list when they last cleared it.
 	LastSentAt    int64  `protobuf:"varint,21,opt,name=last_sent_at,json=lastSentAt,proto3" json:"last_sent_at,omitempty"`        // When the member last sent a message in slow mode, in Unix milliseconds.
+	ReadsMessages bool   `protobuf:"varint,22,opt,name=reads_messages,json=readsMessages,proto3" json:"reads_messages,omitempty"` // For a bot, its setting of that name when it last joined.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1078,6 +1079,13 @@ func (x *Member) GetLastSentAt() int64 {
 		return x.LastSentAt
 	}
 	return 0
+}
+
+func (x *Member) GetReadsMessages() bool {
+	if x != nil {
+		return x.ReadsMessages
+	}
+	return false
 }
 
 // CurrentMember indexes the current members, so that computing an event's audience does not have to scan
@@ -1276,6 +1284,7 @@ type Conversation struct {
 	Encrypted       bool     `protobuf:"varint,38,opt,name=encrypted,proto3" json:"encrypted,omitempty"`                                      // Whether messages are end-to-end encrypted. It never changes.
 	Roster          uint32   `protobuf:"varint,39,opt,name=roster,proto3" json:"roster,omitempty"`                                            // In an encrypted conversation, the version of its members and their addresses.
 	DelistedBy      []uint64 `protobuf:"varint,46,rep,packed,name=delisted_by,json=delistedBy,proto3" json:"delisted_by,omitempty"`           // The cases whose DELISTED sanctions are active.
+	Bots            []uint64 `protobuf:"varint,47,rep,packed,name=bots,proto3" json:"bots,omitempty"`                                         // The user numbers of the bots that are current members.
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -1607,6 +1616,13 @@ func (x *Conversation) GetRoster() uint32 {
 func (x *Conversation) GetDelistedBy() []uint64 {
 	if x != nil {
 		return x.DelistedBy
+	}
+	return nil
+}
+
+func (x *Conversation) GetBots() []uint64 {
+	if x != nil {
+		return x.Bots
 	}
 	return nil
 }
@@ -2005,7 +2021,7 @@ const file_actors_conversation_conversation_proto_rawDesc = "" +
 	"\x92\xb5\x18\x06\b(\x10\x02\x18\x01\"8\n" +
 	"\bInterval\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\x04R\x04from\x12\x18\n" +
-	"\athrough\x18\x02 \x01(\x04R\athrough\"\xd0\x06\n" +
+	"\athrough\x18\x02 \x01(\x04R\athrough\"\xfd\x06\n" +
 	"\x06Member\x12\x1c\n" +
 	"\x06number\x18\x01 \x01(\rB\x04\xb0\xb5\x18\x01R\x06number\x12\x17\n" +
 	"\auser_id\x18\x02 \x01(\tR\x06userId\x12!\n" +
@@ -2029,14 +2045,15 @@ const file_actors_conversation_conversation_proto_rawDesc = "" +
 	"\x0ehidden_ordinal\x18\x13 \x01(\x04B\x04\xb0\xb5\x18\x01R\rhiddenOrdinal\x12!\n" +
 	"\fchat_deleted\x18\x14 \x01(\bR\vchatDeleted\x12 \n" +
 	"\flast_sent_at\x18\x15 \x01(\x03R\n" +
-	"lastSentAt:t\x9a\xb5\x18p\b\x10\x1aDto control who can read and send messages, and to show who sent them*\x1dconversations/<id>/membership0\x01@\x01J\x01\x03X\x01\"\x87\x01\n" +
+	"lastSentAt\x12+\n" +
+	"\x0ereads_messages\x18\x16 \x01(\bB\x04\xb0\xb5\x18\x01R\rreadsMessages:t\x9a\xb5\x18p\b\x10\x1aDto control who can read and send messages, and to show who sent them*\x1dconversations/<id>/membership0\x01@\x01J\x01\x03X\x01\"\x87\x01\n" +
 	"\rCurrentMember\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\x04R\x04from:b\x9a\xb5\x18^\b\x14\x1a2to deliver messages and updates to current members*\x1dconversations/<id>/membership0\x01@\x01J\x01\x03X\x01\"\\\n" +
 	"\x05Admin:S\x9a\xb5\x18O\b\x1c\x1a#to list a chat’s owner and admins*\x1dconversations/<id>/membership0\x01@\x01J\x01\x03X\x01\"\xa7\x01\n" +
 	"\fMemberNumber\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1f\n" +
 	"\vuser_number\x18\x02 \x01(\x04R\n" +
-	"userNumber:]\x9a\xb5\x18Y\b\x11\x1a-to identify the author of a message or action*\x1dconversations/<id>/membership0\x01@\x01J\x01\x02X\x01\"\xd8\r\n" +
+	"userNumber:]\x9a\xb5\x18Y\b\x11\x1a-to identify the author of a message or action*\x1dconversations/<id>/membership0\x01@\x01J\x01\x02X\x01\"\xf2\r\n" +
 	"\fConversation\x12.\n" +
 	"\x04type\x18\x01 \x01(\x0e2\x1a.kith.v1.Conversation.TypeR\x04type\x12\x18\n" +
 	"\amembers\x18\x02 \x01(\rR\amembers\x12\x1f\n" +
@@ -2092,7 +2109,8 @@ const file_actors_conversation_conversation_proto_rawDesc = "" +
 	"\tencrypted\x18& \x01(\bR\tencrypted\x12\x1c\n" +
 	"\x06roster\x18' \x01(\rB\x04\xb0\xb5\x18\x01R\x06roster\x12%\n" +
 	"\vdelisted_by\x18. \x03(\x04B\x04\xb0\xb5\x18\x01R\n" +
-	"delistedBy\"\x83\x01\n" +
+	"delistedBy\x12\x18\n" +
+	"\x04bots\x18/ \x03(\x04B\x04\xb0\xb5\x18\x01R\x04bots\"\x83\x01\n" +
 	"\x04Type\x12\x14\n" +
 	"\x10TYPE_UNSPECIFIED\x10\x00\x12\n" +
 	"\n" +

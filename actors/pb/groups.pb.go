@@ -921,9 +921,12 @@ type GroupMember struct {
 	LapsedRoles []uint32     `protobuf:"varint,6,rep,packed,name=lapsed_roles,json=lapsedRoles,proto3" json:"lapsed_roles,omitempty"`
 	Restriction *Restriction `protobuf:"bytes,7,opt,name=restriction,proto3" json:"restriction,omitempty"`
 	// How the member joined.
-	How           Admission_How      `protobuf:"varint,8,opt,name=how,proto3,enum=kith.v1.Admission_How" json:"how,omitempty"`
-	Attributes    []*MemberAttribute `protobuf:"bytes,9,rep,name=attributes,proto3" json:"attributes,omitempty"` // Set only by GetMembers.
-	Outranked     bool               `protobuf:"varint,10,opt,name=outranked,proto3" json:"outranked,omitempty"` // Whether the caller outranks the member. Set only by GetMembers.
+	How        Admission_How      `protobuf:"varint,8,opt,name=how,proto3,enum=kith.v1.Admission_How" json:"how,omitempty"`
+	Attributes []*MemberAttribute `protobuf:"bytes,9,rep,name=attributes,proto3" json:"attributes,omitempty"` // Set only by GetMembers.
+	Outranked  bool               `protobuf:"varint,10,opt,name=outranked,proto3" json:"outranked,omitempty"` // Whether the caller outranks the member. Set only by GetMembers.
+	// Whether the member is a bot with access to all messages. Other bots see only commands and replies to
+	// their own messages. Clients must show this in the member list.
+	ReadsMessages bool `protobuf:"varint,11,opt,name=reads_messages,json=readsMessages,proto3" json:"reads_messages,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1024,6 +1027,13 @@ func (x *GroupMember) GetAttributes() []*MemberAttribute {
 func (x *GroupMember) GetOutranked() bool {
 	if x != nil {
 		return x.Outranked
+	}
+	return false
+}
+
+func (x *GroupMember) GetReadsMessages() bool {
+	if x != nil {
+		return x.ReadsMessages
 	}
 	return false
 }
@@ -4774,7 +4784,7 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\x06admins\x18\x04 \x01(\bR\x06admins\"^\n" +
 	"\x14GroupMembersResponse\x12.\n" +
 	"\amembers\x18\x01 \x03(\v2\x14.kith.v1.GroupMemberR\amembers\x12\x16\n" +
-	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"\xef\x02\n" +
+	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"\x96\x03\n" +
 	"\vGroupMember\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12!\n" +
 	"\x04role\x18\x02 \x01(\x0e2\r.kith.v1.RoleR\x04role\x12\x1b\n" +
@@ -4788,7 +4798,8 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"attributes\x18\t \x03(\v2\x18.kith.v1.MemberAttributeR\n" +
 	"attributes\x12\x1c\n" +
 	"\toutranked\x18\n" +
-	" \x01(\bR\toutranked\"\\\n" +
+	" \x01(\bR\toutranked\x12%\n" +
+	"\x0ereads_messages\x18\v \x01(\bR\rreadsMessages\"\\\n" +
 	"\x16GetGroupMembersRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x19\n" +
 	"\buser_ids\x18\x02 \x03(\tR\auserIds\"I\n" +

@@ -187,8 +187,9 @@ type SendRequest struct {
 	Readers        *Readers               `protobuf:"bytes,5,opt,name=readers,proto3" json:"readers,omitempty"` // The audience of a post in a tribe or on a page. Defaults to all members.
 	// The auto-delete timer that the client showed to the sender. If the timer has since been extended or
 	// turned off, the call fails with `auto_delete_timer_changed`. Zero skips the check.
-	AutoDeleteSeconds uint32 `protobuf:"varint,6,opt,name=auto_delete_seconds,json=autoDeleteSeconds,proto3" json:"auto_delete_seconds,omitempty"`
-	Silent            bool   `protobuf:"varint,7,opt,name=silent,proto3" json:"silent,omitempty"` // Notify the recipients without a sound.
+	AutoDeleteSeconds uint32       `protobuf:"varint,6,opt,name=auto_delete_seconds,json=autoDeleteSeconds,proto3" json:"auto_delete_seconds,omitempty"`
+	Silent            bool         `protobuf:"varint,7,opt,name=silent,proto3" json:"silent,omitempty"` // Notify the recipients without a sound.
+	Markup            *ReplyMarkup `protobuf:"bytes,8,opt,name=markup,proto3" json:"markup,omitempty"`  // Only bots can set it.
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -270,6 +271,13 @@ func (x *SendRequest) GetSilent() bool {
 		return x.Silent
 	}
 	return false
+}
+
+func (x *SendRequest) GetMarkup() *ReplyMarkup {
+	if x != nil {
+		return x.Markup
+	}
+	return nil
 }
 
 // Readers is the audience of a post. Except for PUBLIC, a reader must also be a member of the tribe or
@@ -1295,8 +1303,11 @@ type EditRequest struct {
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// The seq of the message to edit.
-	Seq           uint64   `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
-	Content       *Content `protobuf:"bytes,4,opt,name=content,proto3" json:"content,omitempty"`
+	Seq     uint64   `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
+	Content *Content `protobuf:"bytes,4,opt,name=content,proto3" json:"content,omitempty"`
+	// The new inline keyboard. Only bots can set it, and they can omit `content` to keep it. Every edit
+	// replaces the keyboard, so an edit without one removes it.
+	Markup        *ReplyMarkup `protobuf:"bytes,5,opt,name=markup,proto3" json:"markup,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1355,6 +1366,13 @@ func (x *EditRequest) GetSeq() uint64 {
 func (x *EditRequest) GetContent() *Content {
 	if x != nil {
 		return x.Content
+	}
+	return nil
+}
+
+func (x *EditRequest) GetMarkup() *ReplyMarkup {
+	if x != nil {
+		return x.Markup
 	}
 	return nil
 }
@@ -3650,9 +3668,11 @@ type MessageSent struct {
 	System    bool   `protobuf:"varint,11,opt,name=system,proto3" json:"system,omitempty"` // Whether the app's backend sent the message with a server key. It then has no author.
 	// How long after sending the message is deleted, or 0 for never. Offline devices receive no
 	// MessagesExpired event, so clients should also delete the message on a local timer.
-	AutoDeleteSeconds uint32     `protobuf:"varint,12,opt,name=auto_delete_seconds,json=autoDeleteSeconds,proto3" json:"auto_delete_seconds,omitempty"`
-	Generated         *Generated `protobuf:"bytes,13,opt,name=generated,proto3" json:"generated,omitempty"` // Set if a language model wrote the message, including on forwarded copies.
-	Silent            bool       `protobuf:"varint,14,opt,name=silent,proto3" json:"silent,omitempty"`      // Whether notifications for this message must not play a sound.
+	AutoDeleteSeconds uint32       `protobuf:"varint,12,opt,name=auto_delete_seconds,json=autoDeleteSeconds,proto3" json:"auto_delete_seconds,omitempty"`
+	Generated         *Generated   `protobuf:"bytes,13,opt,name=generated,proto3" json:"generated,omitempty"`         // Set if a language model wrote the message, including on forwarded copies.
+	Silent            bool         `protobuf:"varint,14,opt,name=silent,proto3" json:"silent,omitempty"`              // Whether notifications for this message must not play a sound.
+	Markup            *ReplyMarkup `protobuf:"bytes,15,opt,name=markup,proto3" json:"markup,omitempty"`               // A bot's keyboard. Forwarded copies have none.
+	ViaBot            string       `protobuf:"bytes,16,opt,name=via_bot,json=viaBot,proto3" json:"via_bot,omitempty"` // The user ID of the inline bot whose result the author sent.
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -3783,6 +3803,20 @@ func (x *MessageSent) GetSilent() bool {
 		return x.Silent
 	}
 	return false
+}
+
+func (x *MessageSent) GetMarkup() *ReplyMarkup {
+	if x != nil {
+		return x.Markup
+	}
+	return nil
+}
+
+func (x *MessageSent) GetViaBot() string {
+	if x != nil {
+		return x.ViaBot
+	}
+	return ""
 }
 
 // Generated marks a message that a language model wrote. Clients must label such messages.
@@ -4333,7 +4367,7 @@ var File_actors_feature_messages_messages_proto protoreflect.FileDescriptor
 
 const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\n" +
-	"&actors/feature/messages/messages.proto\x12\akith.v1\x1a\x16actors/pb/kernel.proto\x1a\x17actors/pb/options.proto\"\xa1\x02\n" +
+	"&actors/feature/messages/messages.proto\x12\akith.v1\x1a actors/conversation/markup.proto\x1a\x16actors/pb/kernel.proto\x1a\x17actors/pb/options.proto\"\xd5\x02\n" +
 	"\vSendRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
@@ -4342,7 +4376,8 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\x05reply\x18\x04 \x01(\v2\x0e.kith.v1.ReplyR\x05reply\x12*\n" +
 	"\areaders\x18\x05 \x01(\v2\x10.kith.v1.ReadersR\areaders\x12.\n" +
 	"\x13auto_delete_seconds\x18\x06 \x01(\rR\x11autoDeleteSeconds\x12\x16\n" +
-	"\x06silent\x18\a \x01(\bR\x06silent\"\xbb\x01\n" +
+	"\x06silent\x18\a \x01(\bR\x06silent\x122\n" +
+	"\x06markup\x18\b \x01(\v2\x14.kith.v1.ReplyMarkupB\x04\xb8\xb5\x18\x01R\x06markup\"\xbb\x01\n" +
 	"\aReaders\x12)\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x15.kith.v1.Readers.KindR\x04kind\x12\x19\n" +
 	"\buser_ids\x18\x02 \x03(\tR\auserIds\"j\n" +
@@ -4409,13 +4444,14 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\x06member\x18\x01 \x01(\rR\x06member\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x12\n" +
 	"\x04user\x18\x03 \x01(\x04R\x04user\"\x19\n" +
-	"\x17EraseCopiesPageResponse\"\x99\x01\n" +
+	"\x17EraseCopiesPageResponse\"\xcd\x01\n" +
 	"\vEditRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x10\n" +
 	"\x03seq\x18\x03 \x01(\x04R\x03seq\x120\n" +
-	"\acontent\x18\x04 \x01(\v2\x10.kith.v1.ContentB\x04\xb8\xb5\x18\x02R\acontent\" \n" +
+	"\acontent\x18\x04 \x01(\v2\x10.kith.v1.ContentB\x04\xb8\xb5\x18\x02R\acontent\x122\n" +
+	"\x06markup\x18\x05 \x01(\v2\x14.kith.v1.ReplyMarkupB\x04\xb8\xb5\x18\x01R\x06markup\" \n" +
 	"\fEditResponse\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\"\x87\x01\n" +
 	"\rRevokeRequest\x12'\n" +
@@ -4582,7 +4618,7 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\tForwarded\x12\x0e\n" +
 	"\x02by\x18\x01 \x01(\tR\x02by\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x1c\n" +
-	"\tephemeral\x18\x03 \x01(\bR\tephemeral\"\xc0\x04\n" +
+	"\tephemeral\x18\x03 \x01(\bR\tephemeral\"\x91\x05\n" +
 	"\vMessageSent\x12*\n" +
 	"\acontent\x18\x01 \x01(\v2\x10.kith.v1.ContentR\acontent\x12\x1b\n" +
 	"\tedited_at\x18\x02 \x01(\x03R\beditedAt\x12\x18\n" +
@@ -4590,8 +4626,8 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\breply_to\x18\x04 \x01(\x04R\areplyTo\x12!\n" +
 	"\fquote_offset\x18\x05 \x01(\rR\vquoteOffset\x12!\n" +
 	"\fquote_length\x18\x06 \x01(\rR\vquoteLength\x12<\n" +
-	"\areplied\x18\a \x01(\v2\x14.kith.v1.MessageSentB\f\xa2\xb5\x18\breply_toR\areplied\x120\n" +
-	"\x06edited\x18\b \x01(\x04B\x18\xaa\xb5\x18\acontent\xaa\xb5\x18\tedited_atR\x06edited\x120\n" +
+	"\areplied\x18\a \x01(\v2\x14.kith.v1.MessageSentB\f\xa2\xb5\x18\breply_toR\areplied\x12:\n" +
+	"\x06edited\x18\b \x01(\x04B\"\xaa\xb5\x18\acontent\xaa\xb5\x18\tedited_at\xaa\xb5\x18\x06markupR\x06edited\x120\n" +
 	"\tforwarded\x18\t \x01(\v2\x12.kith.v1.ForwardedR\tforwarded\x12+\n" +
 	"\n" +
 	"replied_by\x18\n" +
@@ -4599,7 +4635,9 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\x06system\x18\v \x01(\bR\x06system\x12.\n" +
 	"\x13auto_delete_seconds\x18\f \x01(\rR\x11autoDeleteSeconds\x120\n" +
 	"\tgenerated\x18\r \x01(\v2\x12.kith.v1.GeneratedR\tgenerated\x12\x16\n" +
-	"\x06silent\x18\x0e \x01(\bR\x06silent:\f\x92\xb5\x18\b\b\x10\x10\x01\x18\x01 \x01\"\xc3\x03\n" +
+	"\x06silent\x18\x0e \x01(\bR\x06silent\x12,\n" +
+	"\x06markup\x18\x0f \x01(\v2\x14.kith.v1.ReplyMarkupR\x06markup\x12\x17\n" +
+	"\avia_bot\x18\x10 \x01(\tR\x06viaBot:\f\x92\xb5\x18\b\b\x10\x10\x01\x18\x01 \x01\"\xc3\x03\n" +
 	"\tGenerated\x12\x1a\n" +
 	"\bprovider\x18\x01 \x01(\tR\bprovider\x12\x14\n" +
 	"\x05model\x18\x02 \x01(\tR\x05model\x12\x0e\n" +
@@ -4750,94 +4788,98 @@ var file_actors_feature_messages_messages_proto_goTypes = []any{
 	(*MessageRevoked)(nil),           // 63: kith.v1.MessageRevoked
 	(*MessagesExpired)(nil),          // 64: kith.v1.MessagesExpired
 	(*Album_Item)(nil),               // 65: kith.v1.Album.Item
-	(*Event)(nil),                    // 66: kith.v1.Event
+	(*ReplyMarkup)(nil),              // 66: kith.v1.ReplyMarkup
+	(*Event)(nil),                    // 67: kith.v1.Event
 }
 var file_actors_feature_messages_messages_proto_depIdxs = []int32{
 	37, // 0: kith.v1.SendRequest.content:type_name -> kith.v1.Content
 	5,  // 1: kith.v1.SendRequest.reply:type_name -> kith.v1.Reply
 	3,  // 2: kith.v1.SendRequest.readers:type_name -> kith.v1.Readers
-	0,  // 3: kith.v1.Readers.kind:type_name -> kith.v1.Readers.Kind
-	10, // 4: kith.v1.ReadForForwardResponse.messages:type_name -> kith.v1.ForwardedMessage
-	37, // 5: kith.v1.ForwardedMessage.content:type_name -> kith.v1.Content
-	55, // 6: kith.v1.ForwardedMessage.forwarded:type_name -> kith.v1.Forwarded
-	57, // 7: kith.v1.ForwardedMessage.generated:type_name -> kith.v1.Generated
-	59, // 8: kith.v1.RecordCopiesRequest.copies:type_name -> kith.v1.ForwardedCopy
-	37, // 9: kith.v1.EditRequest.content:type_name -> kith.v1.Content
-	66, // 10: kith.v1.HistoryResponse.events:type_name -> kith.v1.Event
-	39, // 11: kith.v1.Content.text:type_name -> kith.v1.Text
-	42, // 12: kith.v1.Content.image:type_name -> kith.v1.Image
-	43, // 13: kith.v1.Content.voice:type_name -> kith.v1.Voice
-	44, // 14: kith.v1.Content.video:type_name -> kith.v1.Video
-	48, // 15: kith.v1.Content.file:type_name -> kith.v1.File
-	49, // 16: kith.v1.Content.sticker:type_name -> kith.v1.Sticker
-	50, // 17: kith.v1.Content.link:type_name -> kith.v1.Link
-	51, // 18: kith.v1.Content.location:type_name -> kith.v1.Location
-	53, // 19: kith.v1.Content.contact:type_name -> kith.v1.Contact
-	54, // 20: kith.v1.Content.custom:type_name -> kith.v1.Custom
-	45, // 21: kith.v1.Content.album:type_name -> kith.v1.Album
-	52, // 22: kith.v1.Content.live:type_name -> kith.v1.LiveLocation
-	46, // 23: kith.v1.Content.post:type_name -> kith.v1.Post
-	47, // 24: kith.v1.Content.shared_post:type_name -> kith.v1.SharedPost
-	38, // 25: kith.v1.Content.encrypted:type_name -> kith.v1.Encrypted
-	40, // 26: kith.v1.Text.entities:type_name -> kith.v1.TextEntity
-	50, // 27: kith.v1.Text.preview:type_name -> kith.v1.Link
-	41, // 28: kith.v1.Image.media:type_name -> kith.v1.Media
-	41, // 29: kith.v1.Voice.media:type_name -> kith.v1.Media
-	41, // 30: kith.v1.Video.media:type_name -> kith.v1.Media
-	42, // 31: kith.v1.Video.poster:type_name -> kith.v1.Image
-	65, // 32: kith.v1.Album.items:type_name -> kith.v1.Album.Item
-	39, // 33: kith.v1.Post.text:type_name -> kith.v1.Text
-	65, // 34: kith.v1.Post.items:type_name -> kith.v1.Album.Item
-	50, // 35: kith.v1.Post.link:type_name -> kith.v1.Link
-	41, // 36: kith.v1.File.media:type_name -> kith.v1.Media
-	41, // 37: kith.v1.Sticker.media:type_name -> kith.v1.Media
-	41, // 38: kith.v1.Link.media:type_name -> kith.v1.Media
-	37, // 39: kith.v1.MessageSent.content:type_name -> kith.v1.Content
-	56, // 40: kith.v1.MessageSent.replied:type_name -> kith.v1.MessageSent
-	55, // 41: kith.v1.MessageSent.forwarded:type_name -> kith.v1.Forwarded
-	57, // 42: kith.v1.MessageSent.generated:type_name -> kith.v1.Generated
-	1,  // 43: kith.v1.Generated.ending:type_name -> kith.v1.Generated.Ending
-	59, // 44: kith.v1.ForwardedCopies.copies:type_name -> kith.v1.ForwardedCopy
-	56, // 45: kith.v1.MessageEdited.message:type_name -> kith.v1.MessageSent
-	42, // 46: kith.v1.Album.Item.image:type_name -> kith.v1.Image
-	44, // 47: kith.v1.Album.Item.video:type_name -> kith.v1.Video
-	2,  // 48: kith.v1.Messages.Send:input_type -> kith.v1.SendRequest
-	23, // 49: kith.v1.Messages.Edit:input_type -> kith.v1.EditRequest
-	25, // 50: kith.v1.Messages.Revoke:input_type -> kith.v1.RevokeRequest
-	29, // 51: kith.v1.Messages.Delete:input_type -> kith.v1.DeleteRequest
-	31, // 52: kith.v1.Messages.ClearHistory:input_type -> kith.v1.ClearHistoryRequest
-	33, // 53: kith.v1.Messages.EraseClearedPage:input_type -> kith.v1.EraseClearedPageRequest
-	6,  // 54: kith.v1.Messages.Forward:input_type -> kith.v1.ForwardRequest
-	8,  // 55: kith.v1.Messages.ReadForForward:input_type -> kith.v1.ReadForForwardRequest
-	11, // 56: kith.v1.Messages.IsProtected:input_type -> kith.v1.IsProtectedRequest
-	13, // 57: kith.v1.Messages.MayAttribute:input_type -> kith.v1.MayAttributeRequest
-	15, // 58: kith.v1.Messages.RecordCopies:input_type -> kith.v1.RecordCopiesRequest
-	17, // 59: kith.v1.Messages.RevokeCopies:input_type -> kith.v1.RevokeCopiesRequest
-	19, // 60: kith.v1.Messages.RevokeCopiesPage:input_type -> kith.v1.RevokeCopiesPageRequest
-	21, // 61: kith.v1.Messages.EraseCopiesPage:input_type -> kith.v1.EraseCopiesPageRequest
-	27, // 62: kith.v1.Messages.Limits:input_type -> kith.v1.MessageLimitsRequest
-	35, // 63: kith.v1.Messages.History:input_type -> kith.v1.HistoryRequest
-	4,  // 64: kith.v1.Messages.Send:output_type -> kith.v1.SendResponse
-	24, // 65: kith.v1.Messages.Edit:output_type -> kith.v1.EditResponse
-	26, // 66: kith.v1.Messages.Revoke:output_type -> kith.v1.RevokeResponse
-	30, // 67: kith.v1.Messages.Delete:output_type -> kith.v1.DeleteResponse
-	32, // 68: kith.v1.Messages.ClearHistory:output_type -> kith.v1.ClearHistoryResponse
-	34, // 69: kith.v1.Messages.EraseClearedPage:output_type -> kith.v1.EraseClearedPageResponse
-	7,  // 70: kith.v1.Messages.Forward:output_type -> kith.v1.ForwardResponse
-	9,  // 71: kith.v1.Messages.ReadForForward:output_type -> kith.v1.ReadForForwardResponse
-	12, // 72: kith.v1.Messages.IsProtected:output_type -> kith.v1.IsProtectedResponse
-	14, // 73: kith.v1.Messages.MayAttribute:output_type -> kith.v1.MayAttributeResponse
-	16, // 74: kith.v1.Messages.RecordCopies:output_type -> kith.v1.RecordCopiesResponse
-	18, // 75: kith.v1.Messages.RevokeCopies:output_type -> kith.v1.RevokeCopiesResponse
-	20, // 76: kith.v1.Messages.RevokeCopiesPage:output_type -> kith.v1.RevokeCopiesPageResponse
-	22, // 77: kith.v1.Messages.EraseCopiesPage:output_type -> kith.v1.EraseCopiesPageResponse
-	28, // 78: kith.v1.Messages.Limits:output_type -> kith.v1.MessageLimitsResponse
-	36, // 79: kith.v1.Messages.History:output_type -> kith.v1.HistoryResponse
-	64, // [64:80] is the sub-list for method output_type
-	48, // [48:64] is the sub-list for method input_type
-	48, // [48:48] is the sub-list for extension type_name
-	48, // [48:48] is the sub-list for extension extendee
-	0,  // [0:48] is the sub-list for field type_name
+	66, // 3: kith.v1.SendRequest.markup:type_name -> kith.v1.ReplyMarkup
+	0,  // 4: kith.v1.Readers.kind:type_name -> kith.v1.Readers.Kind
+	10, // 5: kith.v1.ReadForForwardResponse.messages:type_name -> kith.v1.ForwardedMessage
+	37, // 6: kith.v1.ForwardedMessage.content:type_name -> kith.v1.Content
+	55, // 7: kith.v1.ForwardedMessage.forwarded:type_name -> kith.v1.Forwarded
+	57, // 8: kith.v1.ForwardedMessage.generated:type_name -> kith.v1.Generated
+	59, // 9: kith.v1.RecordCopiesRequest.copies:type_name -> kith.v1.ForwardedCopy
+	37, // 10: kith.v1.EditRequest.content:type_name -> kith.v1.Content
+	66, // 11: kith.v1.EditRequest.markup:type_name -> kith.v1.ReplyMarkup
+	67, // 12: kith.v1.HistoryResponse.events:type_name -> kith.v1.Event
+	39, // 13: kith.v1.Content.text:type_name -> kith.v1.Text
+	42, // 14: kith.v1.Content.image:type_name -> kith.v1.Image
+	43, // 15: kith.v1.Content.voice:type_name -> kith.v1.Voice
+	44, // 16: kith.v1.Content.video:type_name -> kith.v1.Video
+	48, // 17: kith.v1.Content.file:type_name -> kith.v1.File
+	49, // 18: kith.v1.Content.sticker:type_name -> kith.v1.Sticker
+	50, // 19: kith.v1.Content.link:type_name -> kith.v1.Link
+	51, // 20: kith.v1.Content.location:type_name -> kith.v1.Location
+	53, // 21: kith.v1.Content.contact:type_name -> kith.v1.Contact
+	54, // 22: kith.v1.Content.custom:type_name -> kith.v1.Custom
+	45, // 23: kith.v1.Content.album:type_name -> kith.v1.Album
+	52, // 24: kith.v1.Content.live:type_name -> kith.v1.LiveLocation
+	46, // 25: kith.v1.Content.post:type_name -> kith.v1.Post
+	47, // 26: kith.v1.Content.shared_post:type_name -> kith.v1.SharedPost
+	38, // 27: kith.v1.Content.encrypted:type_name -> kith.v1.Encrypted
+	40, // 28: kith.v1.Text.entities:type_name -> kith.v1.TextEntity
+	50, // 29: kith.v1.Text.preview:type_name -> kith.v1.Link
+	41, // 30: kith.v1.Image.media:type_name -> kith.v1.Media
+	41, // 31: kith.v1.Voice.media:type_name -> kith.v1.Media
+	41, // 32: kith.v1.Video.media:type_name -> kith.v1.Media
+	42, // 33: kith.v1.Video.poster:type_name -> kith.v1.Image
+	65, // 34: kith.v1.Album.items:type_name -> kith.v1.Album.Item
+	39, // 35: kith.v1.Post.text:type_name -> kith.v1.Text
+	65, // 36: kith.v1.Post.items:type_name -> kith.v1.Album.Item
+	50, // 37: kith.v1.Post.link:type_name -> kith.v1.Link
+	41, // 38: kith.v1.File.media:type_name -> kith.v1.Media
+	41, // 39: kith.v1.Sticker.media:type_name -> kith.v1.Media
+	41, // 40: kith.v1.Link.media:type_name -> kith.v1.Media
+	37, // 41: kith.v1.MessageSent.content:type_name -> kith.v1.Content
+	56, // 42: kith.v1.MessageSent.replied:type_name -> kith.v1.MessageSent
+	55, // 43: kith.v1.MessageSent.forwarded:type_name -> kith.v1.Forwarded
+	57, // 44: kith.v1.MessageSent.generated:type_name -> kith.v1.Generated
+	66, // 45: kith.v1.MessageSent.markup:type_name -> kith.v1.ReplyMarkup
+	1,  // 46: kith.v1.Generated.ending:type_name -> kith.v1.Generated.Ending
+	59, // 47: kith.v1.ForwardedCopies.copies:type_name -> kith.v1.ForwardedCopy
+	56, // 48: kith.v1.MessageEdited.message:type_name -> kith.v1.MessageSent
+	42, // 49: kith.v1.Album.Item.image:type_name -> kith.v1.Image
+	44, // 50: kith.v1.Album.Item.video:type_name -> kith.v1.Video
+	2,  // 51: kith.v1.Messages.Send:input_type -> kith.v1.SendRequest
+	23, // 52: kith.v1.Messages.Edit:input_type -> kith.v1.EditRequest
+	25, // 53: kith.v1.Messages.Revoke:input_type -> kith.v1.RevokeRequest
+	29, // 54: kith.v1.Messages.Delete:input_type -> kith.v1.DeleteRequest
+	31, // 55: kith.v1.Messages.ClearHistory:input_type -> kith.v1.ClearHistoryRequest
+	33, // 56: kith.v1.Messages.EraseClearedPage:input_type -> kith.v1.EraseClearedPageRequest
+	6,  // 57: kith.v1.Messages.Forward:input_type -> kith.v1.ForwardRequest
+	8,  // 58: kith.v1.Messages.ReadForForward:input_type -> kith.v1.ReadForForwardRequest
+	11, // 59: kith.v1.Messages.IsProtected:input_type -> kith.v1.IsProtectedRequest
+	13, // 60: kith.v1.Messages.MayAttribute:input_type -> kith.v1.MayAttributeRequest
+	15, // 61: kith.v1.Messages.RecordCopies:input_type -> kith.v1.RecordCopiesRequest
+	17, // 62: kith.v1.Messages.RevokeCopies:input_type -> kith.v1.RevokeCopiesRequest
+	19, // 63: kith.v1.Messages.RevokeCopiesPage:input_type -> kith.v1.RevokeCopiesPageRequest
+	21, // 64: kith.v1.Messages.EraseCopiesPage:input_type -> kith.v1.EraseCopiesPageRequest
+	27, // 65: kith.v1.Messages.Limits:input_type -> kith.v1.MessageLimitsRequest
+	35, // 66: kith.v1.Messages.History:input_type -> kith.v1.HistoryRequest
+	4,  // 67: kith.v1.Messages.Send:output_type -> kith.v1.SendResponse
+	24, // 68: kith.v1.Messages.Edit:output_type -> kith.v1.EditResponse
+	26, // 69: kith.v1.Messages.Revoke:output_type -> kith.v1.RevokeResponse
+	30, // 70: kith.v1.Messages.Delete:output_type -> kith.v1.DeleteResponse
+	32, // 71: kith.v1.Messages.ClearHistory:output_type -> kith.v1.ClearHistoryResponse
+	34, // 72: kith.v1.Messages.EraseClearedPage:output_type -> kith.v1.EraseClearedPageResponse
+	7,  // 73: kith.v1.Messages.Forward:output_type -> kith.v1.ForwardResponse
+	9,  // 74: kith.v1.Messages.ReadForForward:output_type -> kith.v1.ReadForForwardResponse
+	12, // 75: kith.v1.Messages.IsProtected:output_type -> kith.v1.IsProtectedResponse
+	14, // 76: kith.v1.Messages.MayAttribute:output_type -> kith.v1.MayAttributeResponse
+	16, // 77: kith.v1.Messages.RecordCopies:output_type -> kith.v1.RecordCopiesResponse
+	18, // 78: kith.v1.Messages.RevokeCopies:output_type -> kith.v1.RevokeCopiesResponse
+	20, // 79: kith.v1.Messages.RevokeCopiesPage:output_type -> kith.v1.RevokeCopiesPageResponse
+	22, // 80: kith.v1.Messages.EraseCopiesPage:output_type -> kith.v1.EraseCopiesPageResponse
+	28, // 81: kith.v1.Messages.Limits:output_type -> kith.v1.MessageLimitsResponse
+	36, // 82: kith.v1.Messages.History:output_type -> kith.v1.HistoryResponse
+	67, // [67:83] is the sub-list for method output_type
+	51, // [51:67] is the sub-list for method input_type
+	51, // [51:51] is the sub-list for extension type_name
+	51, // [51:51] is the sub-list for extension extendee
+	0,  // [0:51] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_messages_messages_proto_init() }
@@ -4845,6 +4887,7 @@ func file_actors_feature_messages_messages_proto_init() {
 	if File_actors_feature_messages_messages_proto != nil {
 		return
 	}
+	file_actors_conversation_markup_proto_init()
 	file_actors_pb_kernel_proto_init()
 	file_actors_pb_options_proto_init()
 	file_actors_feature_messages_messages_proto_msgTypes[33].OneofWrappers = []any{

@@ -306,6 +306,37 @@ export interface Methods {
    * token; use Devices.SignOut for that.
    */
   'Users.Token': [UserTokenRequest, UserTokenResponse];
+  /** List returns the caller's bots, and whether the server has bots turned on. */
+  'Bots.List': [ListBotsRequest, ListBotsResponse];
+  /** Get returns a bot's public settings. It fails with `bot_not_found` if the bot is deleted or suspended. */
+  'Bots.Get': [GetBotRequest, GetBotResponse];
+  /**
+   * Change replaces the settings of the caller's bot. In groups, a change of `reads_messages` takes effect
+   * only when the bot is added again.
+   */
+  'Bots.Change': [ChangeBotRequest, ChangeBotResponse];
+  /** Delete erases the caller's bot like a deleted account. Its token stops working at once. */
+  'Bots.Delete': [DeleteBotRequest, DeleteBotResponse];
+  /**
+   * Menu returns the bots of a direct conversation or group with their commands, and the caller's reply
+   * keyboard. Call it again after a message with any markup other than an inline keyboard.
+   */
+  'Bots.Menu': [BotMenuRequest, BotMenuResponse];
+  /**
+   * Press sends a button press to a bot, which learns the caller's name and username. The bot has 15
+   * seconds to answer with CallbackAnswered. The caller must be a member who can see the message. It fails
+   * with `button_not_found` unless `data` is in the message's current keyboard.
+   */
+  'Bots.Press': [PressButtonRequest, PressButtonResponse];
+  /** Disclosed lists the caller's messages that a bot in the conversation can see, newest first. */
+  'Bots.Disclosed': [DisclosedMessagesRequest, DisclosedMessagesResponse];
+  /**
+   * CreateBot creates a bot that the caller owns, and returns its token. The username has 5 to 32 letters,
+   * digits and underscores, ends in "bot", and never changes. It fails with `too_many_bots` beyond `max_bots`.
+   */
+  'BotTokens.CreateBot': [CreateBotRequest, CreateBotResponse];
+  /** Rotate returns a new token for the caller's bot, and revokes the old one. */
+  'BotTokens.Rotate': [RotateBotTokenRequest, RotateBotTokenResponse];
   /**
    * Set adds a post to the caller's favorites, moves it to another folder, or removes it. It fails with
    * `too_many_favorites` if the caller already has 500.
@@ -1983,6 +2014,10 @@ export type Query =
   | 'ServiceMessages.SecurityNotices'
   | 'DataRights.GetRestriction'
   | 'Users.Get'
+  | 'Bots.List'
+  | 'Bots.Get'
+  | 'Bots.Menu'
+  | 'Bots.Disclosed'
   | 'Favourites.List'
   | 'Browsing.List'
   | 'Cases.Get'
@@ -2137,6 +2172,9 @@ export interface Events {
   ProcessingRestrictionChanged: ProcessingRestrictionChanged;
   CaseQueued: CaseQueued;
   CaseDeadlineAlert: CaseDeadlineAlert;
+  OwnBotsChanged: OwnBotsChanged;
+  CallbackAnswered: CallbackAnswered;
+  BotChanged: BotChanged;
   FavouritesChanged: FavouritesChanged;
   CaseUpdated: CaseUpdated;
   ChannelCreated: ChannelCreated;
@@ -2253,6 +2291,7 @@ export interface Events {
 export type Signal =
   | 'AccessChanged'
   | 'AnswerChunk'
+  | 'CallbackAnswered'
   | 'Commented'
   | 'ReadMoved'
   | 'DeliveredMoved'
@@ -2515,6 +2554,67 @@ export interface Permissions {
   withheld?: RightKind[];
 }
 
+export type ReplyMarkupKind =
+  | 'KIND_UNSPECIFIED'
+  /** Buttons below the message. */
+  | 'INLINE_KEYBOARD'
+  /** Buttons next to the composer, until a bot replaces or removes them. See Bots.Menu. */
+  | 'REPLY_KEYBOARD'
+  /** Removes the reply keyboard. */
+  | 'REMOVE_KEYBOARD'
+  /** Asks clients to start a reply to the message. */
+  | 'FORCE_REPLY';
+
+/** ReplyMarkup is a keyboard that a bot attaches to a message. It follows `reply_markup` in the Telegram Bot API. */
+export interface ReplyMarkup {
+  kind?: ReplyMarkupKind;
+  /** Up to 100 buttons in total. */
+  rows?: KeyboardRow[];
+  /** The user ID of the bot that receives the button presses. The server sets it. */
+  bot_id?: string;
+  /** Clients collapse the reply keyboard after a press. */
+  one_time?: boolean;
+  /** The composer's placeholder, up to 64 characters. */
+  placeholder?: string;
+  /**
+   * Applies the markup only to the mentioned users and the author of the replied-to message. Inline
+   * keyboards ignore it.
+   */
+  selective?: boolean;
+}
+
+/** A KeyboardRow has 1 to 12 buttons. */
+export interface KeyboardRow {
+  buttons?: KeyboardButton[];
+}
+
+/**
+ * A KeyboardButton of an inline keyboard has exactly one action. In a reply keyboard, only the two requests
+ * are valid, and a button without an action sends its text as a message.
+ */
+export interface KeyboardButton {
+  text?: string;
+  /** "primary", "success", "danger", or empty. */
+  style?: string;
+  // At most one of the next 8 fields is set.
+  /** 1 to 64 bytes to pass to Bots.Press. */
+  callback_data?: string;
+  /** An HTTP or HTTPS URL to open. */
+  url?: string;
+  /** Starts this inline query in a chat that the user selects. */
+  switch_inline_query?: string;
+  /** Starts this inline query in the same chat. */
+  switch_inline_query_current_chat?: string;
+  /** Copies this text to the clipboard. */
+  copy_text?: string;
+  /** Starts paying the message's invoice. */
+  pay?: boolean;
+  /** Asks the user to send their phone number. Direct conversations only. */
+  request_contact?: boolean;
+  /** Asks the user to send their location. Direct conversations only. */
+  request_location?: boolean;
+}
+
 /**
  * A Hole replaces a range of events that the viewer may not see. Its position is that of the
  * last event in the range. It is never stored.
@@ -2565,6 +2665,8 @@ export interface SendRequest {
   auto_delete_seconds?: number;
   /** Notify the recipients without a sound. */
   silent?: boolean;
+  /** Only bots can set it. */
+  markup?: ReplyMarkup;
 }
 
 export type ReadersKind =
@@ -2637,6 +2739,11 @@ export interface EditRequest {
   /** The seq of the message to edit. */
   seq?: number;
   content?: Content;
+  /**
+   * The new inline keyboard. Only bots can set it, and they can omit `content` to keep it. Every edit
+   * replaces the keyboard, so an edit without one removes it.
+   */
+  markup?: ReplyMarkup;
 }
 
 export interface EditResponse {
@@ -3011,6 +3118,10 @@ export interface MessageSent {
   generated?: Generated;
   /** Whether notifications for this message must not play a sound. */
   silent?: boolean;
+  /** A bot's keyboard. Forwarded copies have none. */
+  markup?: ReplyMarkup;
+  /** The user ID of the inline bot whose result the author sent. */
+  via_bot?: string;
 }
 
 /**
@@ -4728,6 +4839,144 @@ export interface UserTokenRequest {
 export interface UserTokenResponse {
   access_token?: string;
 }
+
+/** BotSettings contains the settings that a bot's owner chooses. All of them are public. */
+export interface BotSettings {
+  name?: string;
+  /** Shown in the profile and in an empty chat. Up to 512 characters. */
+  description?: string;
+  /** Turns privacy mode off, so that the bot receives all messages in its groups. */
+  reads_messages?: boolean;
+  /** Whether the bot answers inline queries. */
+  inline?: boolean;
+}
+
+/** BotInfo describes a bot. */
+export interface BotInfo {
+  bot_id?: string;
+  username?: string;
+  settings?: BotSettings;
+}
+
+/** A BotCommand is an entry in a bot's command menu. */
+export interface BotCommand {
+  /** 1 to 32 lowercase letters, digits and underscores, without the slash. */
+  command?: string;
+  /** 1 to 256 characters. */
+  description?: string;
+}
+
+export interface CreateBotRequest {
+  username?: string;
+  settings?: BotSettings;
+}
+
+export interface CreateBotResponse {
+  bot?: BotInfo;
+  /** It cannot be retrieved later. */
+  token?: string;
+}
+
+export interface RotateBotTokenRequest {
+  bot_id?: string;
+}
+
+export interface RotateBotTokenResponse {
+  token?: string;
+}
+
+export type ListBotsRequest = Record<string, never>;
+
+export interface ListBotsResponse {
+  bots?: BotInfo[];
+  enabled?: boolean;
+  /** How many bots the caller can own. */
+  max_bots?: number;
+}
+
+export interface GetBotRequest {
+  bot_id: string;
+}
+
+export interface GetBotResponse {
+  bot?: BotInfo;
+}
+
+export interface ChangeBotRequest {
+  bot_id: string;
+  request_id?: string;
+  settings?: BotSettings;
+}
+
+export type ChangeBotResponse = Record<string, never>;
+
+export interface DeleteBotRequest {
+  bot_id: string;
+  request_id?: string;
+}
+
+export type DeleteBotResponse = Record<string, never>;
+
+export interface BotMenuRequest {
+  conversation_id: number;
+  /** The ISO 639-1 code of the client's language. Bots do not learn it. */
+  language?: string;
+}
+
+export interface BotMenuResponseEntry {
+  bot_id?: string;
+  commands?: BotCommand[];
+  /** Whether the bot sees all messages here. */
+  reads_messages?: boolean;
+}
+
+export interface BotMenuResponse {
+  bots?: BotMenuResponseEntry[];
+  /** Absent if the caller has no reply keyboard. */
+  keyboard?: ReplyMarkup;
+  /** The message that set the keyboard. In a group, send a button's text as a reply to it, so that the bot sees it. */
+  keyboard_seq?: number;
+}
+
+export interface PressButtonRequest {
+  conversation_id: number;
+  request_id?: string;
+  seq?: number;
+  /** The button's `callback_data`. */
+  data?: string;
+}
+
+export interface PressButtonResponse {
+  query_id?: string;
+}
+
+export interface DisclosedMessagesRequest {
+  conversation_id: number;
+  bot_id?: string;
+  cursor?: string;
+  limit?: number;
+}
+
+export interface DisclosedMessagesResponse {
+  messages?: Quote[];
+  /** Empty on the last page. Earlier pages can be short or empty. */
+  cursor?: string;
+}
+
+/** OwnBotsChanged is sent to a user's devices when one of their bots has been created or deleted. */
+export type OwnBotsChanged = Record<string, never>;
+
+/** CallbackAnswered is sent to the user who pressed a button. It can arrive before the reply to Bots.Press. */
+export interface CallbackAnswered {
+  query_id?: string;
+  /** An optional notice of up to 200 characters. */
+  text?: string;
+  /** Show the text in a dialog instead of a toast. */
+  show_alert?: boolean;
+}
+
+/** BotChanged tells the servers that a bot's token or settings have changed. Clients never receive it. */
+export type BotChanged = Record<string, never>;
 
 export interface SetFavouriteRequest {
   request_id?: string;
@@ -7977,6 +8226,11 @@ export interface GroupMember {
   attributes?: MemberAttribute[];
   /** Whether the caller outranks the member. Set only by GetMembers. */
   outranked?: boolean;
+  /**
+   * Whether the member is a bot with access to all messages. Other bots see only commands and replies to
+   * their own messages. Clients must show this in the member list.
+   */
+  reads_messages?: boolean;
 }
 
 export interface GetGroupMembersRequest {
