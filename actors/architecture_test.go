@@ -95,6 +95,8 @@ var imports = map[string]string{
 	"internal/media":               "",
 	"internal/monitor":             "actors/entity storage/keyfile",
 	"internal/outbound":            "",
+	"internal/payment":             "",
+	"internal/payment/fake":        "internal/payment",
 	"internal/server":              anything,
 	"internal/service/aiapi":       "actors/entity actors/pb internal/service/assistants gateway/httpapi internal/llm internal/legal/processors internal/llm/moderation",
 	"internal/service/assistants":  "actors/entity actors/tenancy internal/outbound actors/pb actors/conversation actors/invoke internal/llm internal/legal/processors internal/llm/moderation internal/workgroup",
