@@ -55,6 +55,8 @@ type Config struct {
 	// LinkPreviews configures which sites get link previews. To turn previews off, set
 	// tenants.*.policy.link_previews to false.
 	LinkPreviews previews.Config `toml:"link_previews"`
+	// Payments configures the fake payment provider. Each bot has its own account at a real provider.
+	Payments Payments `toml:"payments"`
 	// Backup configures the backup schedule, retention and destination.
 	Backup backup.Config `toml:"backup"`
 	// Tenants are isolated apps, each with its own users and settings. If none are configured, the server
@@ -132,6 +134,13 @@ type Listen struct {
 	// (SO_REUSEPORT), so that they can exceed the connection limit of a single process. All nodes must run
 	// as the same user. Default false, so the server fails to start if an address is in use.
 	Shared bool `toml:"shared"`
+}
+
+// Payments configures payments for development and tests.
+type Payments struct {
+	// FakeURL is the address of the fake payment provider, which `kith dev` runs and sets here. Bots without
+	// a provider then sell through it, and no money moves. Never set it in production. Default: none.
+	FakeURL string `toml:"fake_url"`
 }
 
 // Operator configures administrative access. Only operators can access backups, dead letters, profiles and
