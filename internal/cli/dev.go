@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -15,6 +16,7 @@ import (
 	"kith/gateway/httpapi"
 	"kith/internal/config"
 	"kith/internal/demo"
+	"kith/internal/payment/fake"
 	"kith/internal/server"
 	"kith/internal/service/signin"
 	"kith/loadtest/replay"
@@ -52,13 +54,13 @@ func (DevCmd) Help() string {
 		"If you turn on people nearby, simulated users appear around you. If you turn on crossed paths, the demo also " +
 		"simulates your phone's Bluetooth.\n\n" +
 		"Unless you pass --model or configure an assistant, the server includes Echo, a fake assistant that only " +
-		"quotes its input. Translations and transcripts are also fake, and are labeled as such.\n\n" +
+		"quotes its input. Translations, transcripts and payments are also fake, and are labeled as such.\n\n" +
 		"With --logs, each day of an IRC log is replayed as a group instead. Its users join, type, send, mention, " +
 		"react and read, but do not reply to you."
 }
 
 // Run implements `kith dev`.
-func (c *DevCmd) Run() (err error) {
+func (c *DevCmd) Run() error {
 	c.Profile = config.DevProfile
 	if c.Behind != "" {
 		return c.runBehindProxy()
@@ -67,6 +69,17 @@ func (c *DevCmd) Run() (err error) {
 	if err != nil {
 		return err
 	}
+	payments, url, err := serveOnLoopback(fake.New())
+	if err != nil {
+		return fmt.Errorf("start the fake payment provider: %w", err)
+	}
+	defer payments.Close()
+	cfg.Payments.FakeURL = cmp.Or(cfg.Payments.FakeURL, url)
+	return c.run(cfg)
+}
+
+// run applies the flags to cfg, and runs the server until the user quits.
+func (c *DevCmd) run(cfg config.Config) (err error) {
 	if c.Pace < 0 {
 		return fmt.Errorf("--pace is %v; it must be greater than 0", c.Pace)
 	}
@@ -114,7 +127,7 @@ func (c *DevCmd) Run() (err error) {
 	}
 	n.Reread = func() (config.Config, error) {
 		again, err := config.Load(c.Flags, os.Environ())
-		again.Mailbox = cfg.Mailbox
+		again.Mailbox, again.Payments = cfg.Mailbox, cfg.Payments
 		again.DataDir, again.Operator, again.ClockSpeed = cfg.DataDir, cfg.Operator, cfg.ClockSpeed
 		c.configureModel(&again)
 		model.configure(&again)

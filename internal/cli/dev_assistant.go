@@ -25,16 +25,22 @@ type fakeAssistant struct {
 
 // startFakeAssistant serves until stop is called.
 func startFakeAssistant() (*fakeAssistant, error) {
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	server, url, err := serveOnLoopback(&fake.Server{Pace: fakeModelPace, DiscardRequests: true})
 	if err != nil {
 		return nil, fmt.Errorf("start the fake model server: %w", err)
 	}
-	s := &fakeAssistant{
-		server: &http.Server{Handler: &fake.Server{Pace: fakeModelPace, DiscardRequests: true}, ReadHeaderTimeout: time.Minute},
-		url:    "http://" + listener.Addr().String() + "/v1",
+	return &fakeAssistant{server: server, url: url + "/v1"}, nil
+}
+
+// serveOnLoopback serves h on a free port until the server is closed.
+func serveOnLoopback(h http.Handler) (_ *http.Server, url string, _ error) {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		return nil, "", err
 	}
-	go func() { _ = s.server.Serve(listener) }() // A failure surfaces as errors in model requests.
-	return s, nil
+	server := &http.Server{Handler: h, ReadHeaderTimeout: time.Minute}
+	go func() { _ = server.Serve(listener) }() // A failure surfaces as errors in requests.
+	return server, "http://" + listener.Addr().String(), nil
 }
 
 func (a *fakeAssistant) stop() error { return a.server.Close() }

@@ -164,7 +164,8 @@ func (d *devCluster) start(ctx context.Context, i int, environ ...string) error 
 	}
 	defer log.Close()
 	cmd := exec.CommandContext(ctx, "/proc/self/exe", append(slices.Concat(os.Args[1:], d.modelFlags), "--behind", d.url, "--data-dir", dir,
-		"--listen-ws", "127.0.0.1:0", "--listen-internal", "127.0.0.1:0", "--set", "backup.schedule=", "--set", "cluster.name="+devName(i))...)
+		"--listen-ws", "127.0.0.1:0", "--listen-internal", "127.0.0.1:0", "--set", "backup.schedule=", "--set", "cluster.name="+devName(i),
+		"--set", "payments.fake_url="+d.cfg.Payments.FakeURL)...)
 	cmd.Args[0], cmd.Env, cmd.Stderr, cmd.SysProcAttr = os.Args[0], append(os.Environ(), environ...), log, &syscall.SysProcAttr{Setpgid: true}
 	_, inErr := cmd.StdinPipe()
 	out, err := cmd.StdoutPipe()
