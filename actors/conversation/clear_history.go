@@ -62,7 +62,7 @@ func ClearedByAll(v entity.Viewer, seq uint64) bool {
 		return false
 	}
 	for _, m := range Members.Scan(v, nil) {
-		if seq > m.HiddenThrough && !entity.IsAssistant(m.UserId) && !Hidden.Has(v, pb.HiddenMessageKey{Member: m.Number, Seq: seq}) {
+		if seq > m.HiddenThrough && !entity.IsAutomated(m.UserId) && !Hidden.Has(v, pb.HiddenMessageKey{Member: m.Number, Seq: seq}) {
 			return false
 		}
 	}

@@ -2,8 +2,8 @@
 // roles, rights, and which part of the log each member may read. It defines no RPCs.
 //
 // Membership is in members.go, ranks.go, rights.go and direct_sides.go. Visibility is in log.go,
-// posts.go, public_chats.go, threads.go and albums.go. Content validation is in content.go and files.go.
-// egress.go decides what may be sent to a model or a translator.
+// posts.go, public_chats.go, threads.go, albums.go and bots.go. Content validation is in content.go,
+// files.go and markup.go. egress.go decides what may be sent to a model or a translator.
 package conversation
 
 import (
@@ -42,6 +42,8 @@ func Of(v entity.Viewer) *pb.Conversation {
 func RequireMember(v entity.Viewer) (*pb.Member, error) {
 	m := lookupMember(v, v.Caller())
 	switch {
+	case isCurrent(m) && entity.IsBot(m.UserId):
+		return m, requireBotAccess(v, m)
 	case isCurrent(m):
 		return m, nil
 	case len(m.GetReadable()) > 0 && Of(v).GetType() == pb.Conversation_DIRECT:

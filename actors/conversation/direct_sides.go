@@ -75,6 +75,7 @@ func ClosedAt(v entity.Viewer, seqs ...uint64) (users []string) {
 // SetSide changes m's side in a direct conversation. Reopening a side does not reveal the messages sent
 // while it was closed. If gone is set, m's dialog is removed.
 func SetSide(tx *entity.Tx, m *pb.Member, side pb.Side, gone bool) error {
+	notifyBotOfSide(tx, m, side)
 	info := Info.Edit(tx)
 	if gone && isCurrent(m) && peerReusesErasedID(tx, m) {
 		gone = false // The dialog reverts to the old chat with the erased user.
@@ -118,6 +119,7 @@ func closeSide(tx *entity.Tx, info *pb.Conversation, user string) {
 		CurrentMembers.Delete(tx, pb.CurrentMemberKey(key))
 	}
 	info.Members--
+	removeBot(info, key.User)
 }
 
 // DiscardHistory removes all messages from the readable ranges of m, whose side must be closed. The peer

@@ -25,6 +25,7 @@ func EraseMember(tx *entity.Tx, m *pb.Member) (from, through uint64) {
 	}
 	if CurrentMembers.Has(tx, pb.CurrentMemberKey(key)) {
 		info.Members--
+		removeBot(info, key.User)
 		changeRoster(info)
 		info.Large = info.Large && int(info.Members) >= smallBelow.Of(tx)
 		CurrentMembers.Delete(tx, pb.CurrentMemberKey(key))
@@ -58,11 +59,11 @@ func EraseMember(tx *entity.Tx, m *pb.Member) (from, through uint64) {
 	return m.Readable[0].From, through
 }
 
-// AllMembersErased reports whether every current and former member, apart from assistants, has been
+// AllMembersErased reports whether every current and former member, apart from bots and assistants, has been
 // erased. If so, it also clears the name, announcement, custom roles, activity and admin log.
 func AllMembersErased(tx *entity.Tx) bool {
 	for _, m := range Members.Scan(tx, nil) {
-		if !entity.IsAssistant(m.UserId) {
+		if !entity.IsAutomated(m.UserId) {
 			return false
 		}
 	}

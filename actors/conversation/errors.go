@@ -158,6 +158,19 @@ var (
 		"follow this user to comment on their posts")
 	errCommentRequiresMembership = entity.DefineError(entity.Denied, "comment_requires_membership",
 		"join the tribe to comment")
+	errBotBlocked = entity.DefineError(entity.Denied, "bot_blocked",
+		"the user has blocked this bot")
+	errBotRequiresChat = entity.DefineError(entity.Invalid, "bot_requires_chat",
+		"bots can be added only to groups and channels")
+	errTooManyBotsInChat = entity.DefineError(entity.TooLarge, "too_many_bots_in_chat",
+		"a chat can have at most {limit} bots")
+	errKeyboardTooLarge = entity.DefineError(entity.TooLarge, "keyboard_too_large",
+		"the keyboard has too many buttons or too much text")
+	errInvalidCallbackData = entity.DefineError(entity.Invalid, "invalid_callback_data",
+		"the callback data of a button must be 1 to {max} bytes long")
+	// ErrInlineKeyboardRequired rejects other kinds of markup in channels and edits.
+	ErrInlineKeyboardRequired = entity.DefineError(entity.Invalid, "inline_keyboard_required",
+		"only an inline keyboard can be used here")
 )
 
 var (

@@ -156,15 +156,32 @@ func EditContent(tx *entity.Tx, message *entity.Event, content *pb.Content) uint
 
 // ReplaceContent is like EditContent, but sets the message's edited_at to editedAt.
 func ReplaceContent(tx *entity.Tx, message *entity.Event, content *pb.Content, editedAt int64) uint64 {
+	return replaceMessage(tx, message, content, message.Body.(*pb.MessageSent).Markup, editedAt)
+}
+
+// EditWithKeyboard is like EditContent, but also replaces the message's inline keyboard with markup, which
+// may be nil. It leaves other kinds of markup in place unless there is a new keyboard.
+func EditWithKeyboard(tx *entity.Tx, message *entity.Event, content *pb.Content, markup *pb.ReplyMarkup) (uint64, error) {
+	old := message.Body.(*pb.MessageSent).Markup
+	switch {
+	case markup != nil && markup.Kind != pb.ReplyMarkup_INLINE_KEYBOARD:
+		return 0, ErrInlineKeyboardRequired
+	case markup == nil && old.GetKind() != pb.ReplyMarkup_INLINE_KEYBOARD:
+		markup = old
+	}
+	return replaceMessage(tx, message, content, markup, tx.Now().UnixMilli()), nil
+}
+
+func replaceMessage(tx *entity.Tx, message *entity.Event, content *pb.Content, markup *pb.ReplyMarkup, editedAt int64) uint64 {
 	sent := message.Body.(*pb.MessageSent)
-	if proto.Equal(sent.Content, content) {
+	if proto.Equal(sent.Content, content) && proto.Equal(sent.Markup, markup) {
 		return 0
 	}
 	AuditMessage(tx, message, sent, content)
 	sent = &pb.MessageSent{
 		Content: content, EditedAt: editedAt, Edited: tx.Head().Seq + 1, // the seq of the event emitted below
 		ReplyTo: sent.ReplyTo, QuoteOffset: sent.QuoteOffset, QuoteLength: sent.QuoteLength, AutoDeleteSeconds: sent.AutoDeleteSeconds,
-		Silent: sent.Silent,
+		Silent: sent.Silent, Markup: markup, ViaBot: sent.ViaBot,
 	}
 	tx.Rewrite(message.Seq, sent)
 	edited := &pb.MessageEdited{Seq: message.Seq}

@@ -76,6 +76,9 @@ func readScope(v *entity.View, viewer entity.Caller) entity.ReadScope {
 	if m == nil {
 		return entity.ReadScope{}
 	}
+	if entity.IsBot(m.UserId) {
+		return botScope(v, m)
+	}
 	scope := membershipScope(v, m)
 	if own := scope.Hidden; HasPosts(v) {
 		reader := &Reader{v: v, who: viewer, member: m}
@@ -222,10 +225,10 @@ func Hide(tx *entity.Tx, reader *pb.Member, seq uint64) (hidden, gone bool) {
 }
 
 // hiddenByAll reports whether all current and former members have deleted a message for themselves. It
-// ignores erased users and assistants, which never delete messages.
+// ignores erased users, bots and assistants, which never delete messages.
 func hiddenByAll(tx *entity.Tx, seq uint64, by uint32) bool {
 	info := Of(tx)
-	left := info.NextNumber - 1 - by
+	left := info.NextNumber - 1 - by - uint32(len(info.Bots))
 	for range Members.ScanAfter(tx, nil, pb.MemberKey{User: entity.FirstAssistant - 1}) {
 		left--
 	}

@@ -44,7 +44,10 @@ func addMembers(tx *entity.Tx, said entity.Message, role pb.Role, how pb.Admissi
 	}
 	info.LatestFrom = max(info.LatestFrom, from)
 	Info.Put(tx, info)
-	seq := tx.Head().Seq
+	if err := copyBotSettings(tx, users); err != nil {
+		return 0, err
+	}
+	seq, joinEvent := tx.Head().Seq, uint64(0)
 	switch {
 	case info.Large:
 	case int(info.Members) > largeAbove.Of(tx) && !info.Encrypted: // Every device must receive encrypted messages.
@@ -54,8 +57,10 @@ func addMembers(tx *entity.Tx, said entity.Message, role pb.Role, how pb.Admissi
 		Info.Put(tx, info)
 	case said != nil:
 		seq = tx.Emit(said)
+		joinEvent = seq
 		recordJoin(tx, seq, how, users)
 	}
+	notifyBotsOfMembers(tx, pb.BotUpdate_MEMBERS_JOINED, joinEvent, users...)
 	for _, user := range users {
 		tx.Tell(entity.User(tx.Self().Tenant, user), &pb.DialogJoinedRequest{ConversationId: tx.Self().ID, Seq: seq, UserId: user, PageOf: info.PageOf, Encrypted: info.Encrypted})
 	}
@@ -144,6 +149,12 @@ func activateMember(tx *entity.Tx, info *pb.Conversation, user string, role pb.R
 		return errAssistantRequiresGroup
 	}
 	key, m := editOrCreateMember(tx, info, user)
+	if entity.IsBot(user) {
+		if err := addBot(info, key.User); err != nil {
+			return err
+		}
+		from = tx.Head().Seq + 1 // Bots never see the history.
+	}
 	m.Role, m.JoinedAt, m.Since = role, tx.Now().UnixMilli(), tx.Head().Seq
 	m.JoinedOrdinal, m.Expelled, m.How = tx.Head().Ordinal, false, how
 	m.ChatDeleted = m.ChatDeleted && info.Type == pb.Conversation_DIRECT // Rejoining lists a deleted group again.
@@ -175,6 +186,9 @@ func editOrCreateMember(tx *entity.Tx, info *pb.Conversation, user string) (pb.M
 
 // putMember writes a member row and keeps the Admins index in sync.
 func putMember(tx *entity.Tx, key pb.MemberKey, m *pb.Member) {
+	if entity.IsBot(m.UserId) {
+		notifyBotOfRole(tx, key, m)
+	}
 	Members.Put(tx, key, m)
 	switch staff := m.Role >= pb.Role_ADMIN; {
 	case staff == Admins.Has(tx, pb.AdminKey(key)):
@@ -210,6 +224,7 @@ func RemoveMember(tx *entity.Tx, said entity.Message, user string) {
 	}
 	seq := tx.EmitLast(said, key.User)
 	recordExit(tx, seq, said)
+	notifyBotsOfMembers(tx, pb.BotUpdate_MEMBER_LEFT, seq, user)
 	info := Info.Edit(tx)
 	deactivateMember(tx, info, key, seq)
 	info.Large = info.Large && int(info.Members) >= smallBelow.Of(tx)
@@ -251,6 +266,7 @@ func deactivateMember(tx *entity.Tx, info *pb.Conversation, key pb.MemberKey, se
 	putMember(tx, key, m)
 	CurrentMembers.Delete(tx, pb.CurrentMemberKey(key))
 	info.Members--
+	removeBot(info, key.User)
 	changeRoster(info)
 	tx.Tell(entity.User(tx.Self().Tenant, m.UserId), &pb.DialogLeftRequest{ConversationId: tx.Self().ID, Seq: seq, UserId: m.UserId})
 }

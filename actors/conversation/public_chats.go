@@ -31,7 +31,7 @@ func IsDelisted(info *pb.Conversation) bool { return len(info.GetDelistedBy()) >
 // IsVisitor reports whether the caller may read this public chat without being a current member.
 func IsVisitor(v entity.Viewer) bool {
 	c := v.Caller()
-	return IsPublic(v) && !c.IsAnonymous() && !isCurrent(lookupMember(v, c)) && !Bans.Has(v, pb.BanKey{User: c.Number})
+	return IsPublic(v) && !c.IsAnonymous() && !entity.IsBot(c.User) && !isCurrent(lookupMember(v, c)) && !Bans.Has(v, pb.BanKey{User: c.Number})
 }
 
 // RequireReaderOrVisitor is like RequireReader, but also accepts a visitor, whose member number is 0 unless

@@ -14,7 +14,7 @@ const maxSlowModeSeconds = 3600
 // is a moderator, an assistant or not a current member. m may be nil.
 func SlowModeInterval(v entity.Viewer, m *pb.Member) time.Duration {
 	seconds := Of(v).GetSlowModeSeconds()
-	if seconds == 0 || !isCurrent(m) || entity.IsAssistant(m.UserId) || LocalRights(v, m)&ModeratorRights != 0 {
+	if seconds == 0 || !isCurrent(m) || entity.IsAutomated(m.UserId) || LocalRights(v, m)&ModeratorRights != 0 {
 		return 0
 	}
 	return time.Duration(seconds) * time.Second

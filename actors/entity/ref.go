@@ -123,6 +123,9 @@ func BotUsername(botID string) string {
 	return username
 }
 
+// IsAutomated reports whether a user id is reserved for bots or assistants.
+func IsAutomated(userID string) bool { return IsBot(userID) || IsAssistant(userID) }
+
 // BotCaller returns the Caller for a bot's requests.
 func BotCaller(t Tenant, botID string) Caller { return UserCaller(t, botID, "bot-api") }
 

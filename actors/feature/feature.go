@@ -10,6 +10,8 @@ import (
 	"kith/actors/feature/audit"
 	"kith/actors/feature/automod"
 	"kith/actors/feature/backend"
+	"kith/actors/feature/bots"
+	"kith/actors/feature/botupdates"
 	"kith/actors/feature/browsing"
 	"kith/actors/feature/cases"
 	"kith/actors/feature/catchup"
@@ -142,4 +144,6 @@ var All = []entity.Feature{
 	nearby.Feature,
 	assistants.Feature,
 	automod.Feature,
+	bots.Feature,
+	botupdates.Feature,
 }

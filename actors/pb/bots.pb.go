@@ -1529,6 +1529,7 @@ func (*InitBotResponse) Descriptor() ([]byte, []int) {
 
 type AddOwnedBotRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
+	BotId         string                 `protobuf:"bytes,1,opt,name=bot_id,json=botId,proto3" json:"bot_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1561,6 +1562,13 @@ func (x *AddOwnedBotRequest) ProtoReflect() protoreflect.Message {
 // Deprecated: Use AddOwnedBotRequest.ProtoReflect.Descriptor instead.
 func (*AddOwnedBotRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{28}
+}
+
+func (x *AddOwnedBotRequest) GetBotId() string {
+	if x != nil {
+		return x.BotId
+	}
+	return ""
 }
 
 type AddOwnedBotResponse struct {
@@ -1601,6 +1609,7 @@ func (*AddOwnedBotResponse) Descriptor() ([]byte, []int) {
 
 type AddListedBotRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
+	Bot           uint64                 `protobuf:"varint,1,opt,name=bot,proto3" json:"bot,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1633,6 +1642,13 @@ func (x *AddListedBotRequest) ProtoReflect() protoreflect.Message {
 // Deprecated: Use AddListedBotRequest.ProtoReflect.Descriptor instead.
 func (*AddListedBotRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{30}
+}
+
+func (x *AddListedBotRequest) GetBot() uint64 {
+	if x != nil {
+		return x.Bot
+	}
+	return 0
 }
 
 type AddListedBotResponse struct {
@@ -2816,10 +2832,12 @@ const file_actors_feature_bots_bots_proto_rawDesc = "" +
 	"\x0eInitBotRequest\x12\x15\n" +
 	"\x06bot_id\x18\x01 \x01(\tR\x05botId\x12\x1e\n" +
 	"\x03bot\x18\x02 \x01(\v2\f.kith.v1.BotR\x03bot\"\x11\n" +
-	"\x0fInitBotResponse\"\x14\n" +
-	"\x12AddOwnedBotRequest\"\x15\n" +
-	"\x13AddOwnedBotResponse\"\x15\n" +
-	"\x13AddListedBotRequest\"\x16\n" +
+	"\x0fInitBotResponse\"+\n" +
+	"\x12AddOwnedBotRequest\x12\x15\n" +
+	"\x06bot_id\x18\x01 \x01(\tR\x05botId\"\x15\n" +
+	"\x13AddOwnedBotResponse\"'\n" +
+	"\x13AddListedBotRequest\x12\x10\n" +
+	"\x03bot\x18\x01 \x01(\x04R\x03bot\"\x16\n" +
 	"\x14AddListedBotResponse\",\n" +
 	"\x12ListAllBotsRequest\x12\x16\n" +
 	"\x06cursor\x18\x01 \x01(\tR\x06cursor\"O\n" +

@@ -20,7 +20,7 @@ func (s *Server) bindName(d *datadriven.TestData, reply proto.Message) {
 		reply = made.Link
 	}
 	name, m := "$"+arg.Vals[0], reply.ProtoReflect()
-	for _, field := range []protoreflect.Name{"conversation_id", "case_id", "cases", "sanctions", "token", "pack_id", "ref"} {
+	for _, field := range []protoreflect.Name{"conversation_id", "case_id", "cases", "sanctions", "token", "pack_id", "query_id", "ref"} {
 		switch fd := m.Descriptor().Fields().ByName(field); {
 		case fd == nil || !m.Has(fd):
 		case fd.IsList():

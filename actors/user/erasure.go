@@ -64,6 +64,9 @@ func rejectIfErased(v entity.Viewer, req proto.Message) error {
 		Accounts.Delete(tx)
 		return nil
 	}
+	if about, ok := req.(interface{ GetBotId() string }); ok && v.Person(about.GetBotId()).Ref() == v.Self() {
+		return ErrBotNotFound
+	}
 	if v.Caller().Key() != "" { // Unauthorized would wrongly suggest that the key is invalid.
 		return errUserRecentlyDeleted
 	}

@@ -52,4 +52,10 @@ var (
 		"the user ID {user_id} is not available; choose another")
 	errAccountRequirementsUnmet = entity.DefineError(entity.Denied, "account_requirements_unmet",
 		"this account is restricted; see Devices.Requirements for details")
+	// ErrBotNotFound means that a bot is deleted, suspended, or not the caller's to manage.
+	ErrBotNotFound = entity.DefineError(entity.NotFound, "bot_not_found",
+		"this bot is not available")
+	// ErrBotQueryExpired rejects a bot's answer to a query.
+	ErrBotQueryExpired = entity.DefineError(entity.Expired, "bot_query_expired",
+		"the query is too old, or its ID is invalid")
 )

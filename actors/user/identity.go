@@ -20,7 +20,7 @@ var ErrEncryptionDisabled = entity.DefineError(entity.Denied, "encryption_disabl
 
 var encryptDirects = policy.NewBool("encrypt_directs", false, policy.Setting[bool]{
 	Profiles: map[string]bool{"baba": true},
-	About: "encrypts every new direct conversation end to end, except those with an assistant. Existing conversations do not " +
+	About: "encrypts every new direct conversation end to end, except those with a bot or an assistant. Existing conversations do not " +
 		"change. It requires end_to_end_encryption."})
 
 // EncryptsDirects reports whether the tenant's new direct conversations are end-to-end encrypted.

@@ -42,10 +42,10 @@ func (r DailyQuota) UseMany(now time.Time, until int64, n int) int64 {
 }
 
 // SpendQuota charges n uses to the caller's named daily quota, and returns false if it was already
-// exhausted. The call that crosses the limit still succeeds, and server keys are exempt. It runs on a
+// exhausted. The call that crosses the limit still succeeds, and server keys and bots are exempt. It runs on a
 // conversation.
 func SpendQuota(tx *entity.Tx, name string, r DailyQuota, n int) (ok bool, err error) {
-	if n == 0 || tx.Caller().Key() != "" {
+	if n == 0 || tx.Caller().Key() != "" || entity.IsBot(tx.Caller().User) {
 		return true, nil
 	}
 	spent, err := entity.Ask[*pb.QuotaUsedResponse](tx, &pb.QuotaUsedRequest{Name: name})

@@ -27,7 +27,7 @@ func Claim(tx *entity.Tx, subject string) error {
 	switch {
 	case ok && account.UserId == subject:
 		return nil
-	case ok, subject == ErasedID, entity.IsAssistant(subject):
+	case ok, subject == ErasedID, entity.IsAutomated(subject):
 		return errUserIDUnavailable.With(subject)
 	case !CreateUsers.Of(tx) && !tx.Caller().IsTenant():
 		return errUserNotProvisioned.With(subject)

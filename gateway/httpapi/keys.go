@@ -23,7 +23,7 @@ func (s *Server) authenticateKey(x *Exchange, tenant string, hash []byte, next H
 	m, named := x.route.method, x.Ctx.Request.Header.PeekAll(UserHeader)
 	user, scope := "", m.AsTenant
 	if len(named) > 0 { // Reject an empty header, so that a client bug cannot act as the tenant.
-		if user, scope = string(named[0]), m.AsUser; len(named) > 1 || !entity.ValidUserID(user) || entity.IsAssistant(user) {
+		if user, scope = string(named[0]), m.AsUser; len(named) > 1 || !entity.ValidUserID(user) || entity.IsAutomated(user) {
 			return ProblemOf(entity.ErrInvalidUserID.With(UserHeader))
 		}
 	}

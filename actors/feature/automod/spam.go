@@ -69,7 +69,7 @@ func mayReachStrangers(tx *entity.Tx) bool {
 // requestCheck exempts server keys, whose bots repeat their texts by design.
 func requestCheck(tx *entity.Tx, seq uint64, sent *pb.MessageSent) {
 	sender := tx.Caller()
-	if spamDetection.Of(tx) && sender.User != "" && sender.Key() == "" && utf8.RuneCountInString(conversation.PlainText(sent.GetContent())) >= minTextChars {
+	if spamDetection.Of(tx) && sender.User != "" && sender.Key() == "" && !entity.IsBot(sender.User) && utf8.RuneCountInString(conversation.PlainText(sent.GetContent())) >= minTextChars {
 		tx.Tell(sender.Ref(), &pb.CheckSpamRequest{ConversationId: tx.Self().ID, Seq: seq})
 	}
 }

@@ -98,7 +98,7 @@ func open(tx *entity.Tx, req *pb.OpenDirectRequest) (*pb.OpenDirectResponse, err
 	if entity.IsAssistant(other) {
 		info.Assistant = other
 	} else {
-		info.Encrypted = user.EncryptsDirects(tx)
+		info.Encrypted = user.EncryptsDirects(tx) && !entity.IsBot(other)
 	}
 	conversation.Info.Put(tx, info)
 	return resp, conversation.InitDirect(tx, &pb.DirectOpened{UserIds: []string{me, other}}, me, other, side, said.Asks)
@@ -168,6 +168,10 @@ func checkAccess(v *entity.View, req *pb.CheckDirectAccessRequest) (*pb.CheckDir
 	}
 	if v.Policy().Assistant(req.UserId) != nil {
 		return &pb.CheckDirectAccessResponse{}, nil
+	}
+	if entity.IsBot(req.UserId) {
+		_, err := user.RequireBot(v)
+		return &pb.CheckDirectAccessResponse{}, err
 	}
 	if entity.IsAssistant(req.UserId) || !user.CreateUsers.Of(v) && !user.Accounts.Has(v) { // There is no account to store the dialog in.
 		return nil, user.ErrNotFound.With(req.UserId)

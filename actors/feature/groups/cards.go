@@ -60,6 +60,7 @@ func seesSanctions(v entity.Viewer, me *pb.Member) bool {
 func cardOf(v entity.Viewer, m *pb.Member, whole bool) *pb.GroupMember {
 	info := conversation.Of(v)
 	card := &pb.GroupMember{UserId: m.UserId, Role: m.Role, JoinedAt: m.JoinedAt, Title: m.Title, Roles: existing(info, m.Roles)}
+	card.ReadsMessages = conversation.BotReadsMessages(v, m)
 	if whole {
 		card.LapsedRoles, card.Restriction, card.How = existing(info, m.LapsedRoles), conversation.RestrictionOf(v, m), m.How
 	} else {

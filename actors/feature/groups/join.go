@@ -96,7 +96,7 @@ func membersToInvite(v *entity.View, req *pb.MembersToInviteRequest) (*pb.Member
 		return nil, err
 	}
 	users, cursor := conversation.MembersAfter(v, after, limit)
-	users = slices.DeleteFunc(users, entity.IsAssistant) // Assistants must be added explicitly.
+	users = slices.DeleteFunc(users, entity.IsAutomated) // Bots and assistants must be added explicitly.
 	resp := &pb.MembersToInviteResponse{UserIds: users, Cursor: cursor}
 	if int(conversation.Of(v).Members) <= conversation.MaxAcquainted.Of(v) {
 		resp.Acquainted = conversation.AcquaintedMembers(v, me, conversation.ActiveMembers(v, users))
@@ -119,7 +119,7 @@ func admitAll(tx *entity.Tx, users, willing []string, liftBans bool) (*pb.Invite
 			continue
 		}
 		m, there := conversation.Member(tx, user)
-		left := m != nil && !there && !entity.IsAssistant(user) // Assistants cannot accept invitations.
+		left := m != nil && !there && !entity.IsAutomated(user) // Bots and assistants cannot accept invitations.
 		will := slices.Contains(willing, user)
 		barred := !there && (!liftBans && banned(tx, user) || conversation.RequireEligible(tx, user) != nil)
 		switch {

@@ -105,7 +105,8 @@ func setRole(tx *entity.Tx, req *pb.SetRoleRequest) (*pb.SetRoleResponse, error)
 		return &pb.SetRoleResponse{}, nil
 	case req.UserId == me.UserId && !stepsDown:
 		return nil, errOwnerCannotStepDown
-	case req.Role > them.Role && (entity.IsAssistant(them.UserId) || !mayPromote(tx, them)):
+	case req.Role == pb.Role_OWNER && entity.IsBot(them.UserId),
+		req.Role > them.Role && (entity.IsAssistant(them.UserId) || !mayPromote(tx, them)):
 		return nil, conversation.ErrRoleNotAssignable
 	}
 	mine := pb.Role_ADMIN

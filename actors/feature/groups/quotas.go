@@ -44,7 +44,7 @@ func addsTooOften(v *entity.View) bool {
 
 func onDialogJoined(tx *entity.Tx, said *pb.DialogJoined) error {
 	by := tx.Caller()
-	if said.Peer != "" || said.PageOf != "" || by.User == "" || by.Ref() == tx.Self() || by.Key() != "" {
+	if said.Peer != "" || said.PageOf != "" || by.User == "" || by.Ref() == tx.Self() || by.Key() != "" || user.Bots.Has(tx) {
 		return nil
 	}
 	if ownRequests.Has(tx, pb.OwnJoinRequestKey{Conversation: said.ConversationId}) {

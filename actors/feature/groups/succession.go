@@ -69,7 +69,7 @@ func successorOf(tx *entity.Tx, owner *pb.Member) string {
 	var active, silent []string
 	for user := range successors(tx) {
 		switch {
-		case user == owner.UserId || entity.IsAssistant(user) || slices.Contains(active, user):
+		case user == owner.UserId || entity.IsAutomated(user) || slices.Contains(active, user):
 		case conversation.IsActiveMember(tx, user):
 			active = append(active, user)
 		case !showsRoles(tx) && len(silent) < maxSuccessorsAsked && !slices.Contains(silent, user):

@@ -90,6 +90,7 @@ func forward(tx *entity.Tx, req *pb.ForwardRequest) (*pb.ForwardResponse, error)
 	for _, id := range slices.Sorted(maps.Keys(taken)) {
 		tellConversation(tx, id, taken[id])
 	}
+	conversation.NotifyBotsOfMessages(tx, resp.Seqs...)
 	return resp, nil
 }
 

@@ -6,6 +6,7 @@
 package messages
 
 import (
+	"cmp"
 	"time"
 
 	"kith/actors/conversation"
@@ -51,7 +52,11 @@ func send(tx *entity.Tx, req *pb.SendRequest) (*pb.SendResponse, error) {
 	if err != nil {
 		return nil, err
 	}
-	message := &pb.MessageSent{Content: content, System: tx.Caller().IsTenant(), Silent: req.Silent}
+	markup, err := conversation.AcceptMarkup(tx, req.Markup, tx.Caller().User)
+	if err != nil {
+		return nil, err
+	}
+	message := &pb.MessageSent{Content: content, Markup: markup, System: tx.Caller().IsTenant(), Silent: req.Silent}
 	if err := reply(tx, message, req.Reply); err != nil {
 		return nil, err
 	}
@@ -89,17 +94,48 @@ func edit(tx *entity.Tx, req *pb.EditRequest) (*pb.EditResponse, error) {
 		return nil, conversation.ErrRevoked.With(req.Seq)
 	case sent.Forwarded != nil:
 		return nil, errForwardedMessageNotEditable
-	case !conversation.Sendable(tx, sent.Content):
-		return nil, errMessageNotEditable
 	}
-	if err := checkEditWindow(tx, message, conversation.EditWindow.Of(tx)); err != nil {
+	if entity.IsBot(tx.Caller().User) || req.Markup != nil {
+		return editAsBot(tx, req, message, sent)
+	}
+	if err := cmp.Or(requireEditable(tx, sent), checkEditWindow(tx, message, conversation.EditWindow.Of(tx))); err != nil {
 		return nil, err
 	}
 	content, err := conversation.AcceptContent(tx, req.Content, sent.Content)
 	if err != nil {
 		return nil, err
 	}
-	return &pb.EditResponse{Seq: conversation.EditContent(tx, message, content)}, nil
+	seq := conversation.EditContent(tx, message, content)
+	if seq != 0 {
+		conversation.NotifyBotsOfMessages(tx, req.Seq)
+	}
+	return &pb.EditResponse{Seq: seq}, nil
+}
+
+func requireEditable(tx *entity.Tx, sent *pb.MessageSent) error {
+	if sent.ViaBot != "" || !conversation.Sendable(tx, sent.Content) {
+		return errMessageNotEditable
+	}
+	return nil
+}
+
+// editAsBot has no time limit, because bots use messages as menus.
+func editAsBot(tx *entity.Tx, req *pb.EditRequest, message *entity.Event, sent *pb.MessageSent) (*pb.EditResponse, error) {
+	markup, err := conversation.AcceptMarkup(tx, req.Markup, tx.Caller().User)
+	if err != nil {
+		return nil, err
+	}
+	content := sent.Content
+	if req.Content != nil || content == nil {
+		if err := requireEditable(tx, sent); err != nil {
+			return nil, err
+		}
+		if content, err = conversation.AcceptContent(tx, req.Content, sent.Content); err != nil {
+			return nil, err
+		}
+	}
+	seq, err := conversation.EditWithKeyboard(tx, message, content, markup)
+	return &pb.EditResponse{Seq: seq}, err
 }
 
 func revoke(tx *entity.Tx, req *pb.RevokeRequest) (*pb.RevokeResponse, error) {
@@ -137,7 +173,7 @@ func mayRevoke(tx *entity.Tx, member *pb.Member, message *entity.Event) error {
 	pol := tx.Policy()
 	author := message.By == member.UserId
 	if conversation.Of(tx).Type == pb.Conversation_DIRECT && !tx.Caller().IsTenant() {
-		if !author && !conversation.RevokeDirectByEither.Of(pol) {
+		if !author && !conversation.RevokeDirectByEither.Of(pol) && !entity.IsBot(member.UserId) {
 			return errRevokeRequiresAuthor
 		}
 		return checkRevokeWindow(tx, message, conversation.RevokeWindowDirect.Of(pol))

@@ -8,7 +8,7 @@ import (
 // Public groups and channels share the namespace of usernames. These handlers run on the username's entity.
 
 func checkChatName(v *entity.View, req *pb.CheckChatNameRequest) (*pb.CheckChatNameResponse, error) {
-	if err := validateName(v, req.Username); err != nil {
+	if err := validateNewName(v, req.Username); err != nil {
 		return nil, err
 	}
 	if !isAvailable(v, &pb.NameOwner{ConversationId: req.ConversationId}) {

@@ -28,4 +28,8 @@ var (
 		"a username must start with a letter and can contain only a-z, 0-9 and underscores")
 	errInvalidUsernameLength = entity.DefineError(entity.Invalid, "invalid_username_length",
 		"a username must be {min} to {max} characters long")
+	errInvalidBotUsername = entity.DefineError(entity.Invalid, "invalid_bot_username",
+		"the username of a bot must end in “bot”")
+	errUsernameReservedForBots = entity.DefineError(entity.Invalid, "username_reserved_for_bots",
+		"this username is reserved for bots")
 )

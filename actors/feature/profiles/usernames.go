@@ -24,7 +24,7 @@ var relaxedUsernames = policy.NewBool("relaxed_usernames", false, policy.Setting
 
 // claim runs on the username's entity.
 func claim(tx *entity.Tx, req *pb.ClaimNameRequest) (*pb.ClaimNameResponse, error) {
-	if err := validateName(tx, req.Username); err != nil {
+	if err := validateNewName(tx, req.Username); err != nil {
 		return nil, err
 	}
 	if !take(tx, &pb.NameOwner{UserId: tx.Caller().User}) {

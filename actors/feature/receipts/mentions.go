@@ -77,7 +77,7 @@ func addressed(tx *entity.Tx, sent *pb.MessageSent) []string {
 	if sent.ReplyTo == 0 || sent.Generated != nil || conversation.Of(tx).GetType() != pb.Conversation_GROUP || !conversation.MessageExists(tx, sent.ReplyTo) {
 		return ids
 	}
-	if author := tx.Event(sent.ReplyTo).By; author != "" && !entity.IsAssistant(author) && !slices.Contains(ids, author) {
+	if author := tx.Event(sent.ReplyTo).By; author != "" && !entity.IsAutomated(author) && !slices.Contains(ids, author) {
 		ids = append(ids, author)
 	}
 	return ids

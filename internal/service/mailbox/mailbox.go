@@ -201,7 +201,7 @@ func groupByUser[T interface{ GetUserId() string }](batch []T) (users []string, 
 	items = map[string][]T{}
 	for _, item := range batch {
 		user := item.GetUserId()
-		if !entity.ValidUserID(user) || entity.IsAssistant(user) {
+		if !entity.ValidUserID(user) || entity.IsAutomated(user) {
 			return nil, nil, entity.ErrInvalidUserID.With("user_id")
 		}
 		if items[user] == nil {

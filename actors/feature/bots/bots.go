@@ -1,0 +1,56 @@
+// Package bots implements bot accounts and the ways in which users interact with them.
+//
+// A bot is a user entity with a Bot row, and an ordinary member of its conversations. The Bot API
+// (internal/service/botapi) calls the native methods on its behalf. Privacy mode is part of the bot's
+// ReadScope; see conversation/bots.go.
+//
+// accounts.go creates and deletes bots, menu.go keeps commands and reply keyboards, callbacks.go routes button
+// presses, and reads.go returns what a bot can see.
+package bots
+
+import (
+	"kith/actors/conversation"
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// Feature implements the Bots and BotReads services.
+var Feature = entity.Feature{Name: "bots", Parts: []entity.Part{
+	entity.Command(register),
+	entity.Query(checkOwner),
+	entity.Command(initBot),
+	entity.Command(addOwned),
+	entity.Command(addListed),
+	entity.Query(list),
+	entity.Query(listAll),
+	entity.Query(get),
+	entity.Query(load),
+	entity.Command(change),
+	entity.Command(setToken),
+	entity.Command(remove),
+	entity.After(onAccountErased),
+	entity.Before(beforeForgetRelation),
+	entity.Before(beforeForgetOwner),
+
+	entity.After(onMessageSent),
+	entity.Command(setCommands),
+	entity.Query(getCommands),
+	entity.Query(menu),
+	entity.Command(press),
+	entity.Command(answerCallback),
+
+	entity.Query(readBatch),
+	entity.Query(readChat),
+	entity.Query(readUser),
+	entity.Query(disclosed),
+}}
+
+func onMessageSent(tx *entity.Tx, sent *pb.MessageSent) error {
+	if sent.Markup != nil {
+		updateKeyboards(tx, sent)
+	}
+	if sent.Forwarded == nil { // Messages.Forward notifies each bot once for all of its copies.
+		conversation.NotifyBotsOfMessages(tx, tx.Head().Message)
+	}
+	return nil
+}

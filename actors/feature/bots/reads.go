@@ -1,0 +1,137 @@
+package bots
+
+import (
+	"cmp"
+	"slices"
+
+	"kith/actors/conversation"
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/user"
+)
+
+// maxDisclosedScan limits the messages that one page of Bots.Disclosed examines.
+const maxDisclosedScan = 500
+
+func readBatch(v *entity.View, req *pb.BotReadBatchRequest) (*pb.BotReadBatchResponse, error) {
+	resp, numbers := &pb.BotReadBatchResponse{}, slices.Clone(req.Users)
+	for _, answer := range entity.AskAll[*pb.BotChat](v, req.Chats) {
+		if answer.Err != nil && answer.Err.Code != entity.NotFound {
+			return nil, answer.Err
+		}
+		if chat := answer.Reply; chat != nil {
+			resp.Chats, numbers = append(resp.Chats, chat), appendUsers(v, append(numbers, chat.Peer), chat.Messages...)
+		}
+	}
+	slices.Sort(numbers)
+	var asks []*pb.BotReadUserRequest
+	for _, number := range slices.Compact(numbers) {
+		if number != 0 {
+			asks = append(asks, &pb.BotReadUserRequest{User: number})
+		}
+	}
+	for _, answer := range entity.AskAll[*pb.BotUser](v, asks) {
+		if answer.Err != nil && answer.Err.Code != entity.NotFound {
+			return nil, answer.Err
+		}
+		resp.Users = append(resp.Users, answer.Reply)
+	}
+	resp.Users = withoutNils(resp.Users)
+	return resp, nil
+}
+
+// appendUsers appends the numbers of the users whom the messages refer to, and 0 for absent ones.
+func appendUsers(v *entity.View, numbers []uint64, messages ...*pb.BotMessage) []uint64 {
+	for _, m := range messages {
+		numbers = append(numbers, m.Author)
+		for _, id := range append(conversation.MentionedUsers(m.Sent), m.Sent.Forwarded.GetBy(), m.Sent.ViaBot) {
+			numbers = append(numbers, entity.SubjectNumber(v.Self().Tenant, id))
+		}
+		if m.Replied != nil {
+			numbers = appendUsers(v, numbers, m.Replied)
+		}
+	}
+	return numbers
+}
+
+func withoutNils[T any](items []*T) []*T {
+	return slices.DeleteFunc(items, func(item *T) bool { return item == nil })
+}
+
+func readChat(v *entity.View, req *pb.BotReadChatRequest) (*pb.BotChat, error) {
+	me, err := conversation.RequireReader(v)
+	if err != nil {
+		return nil, err
+	}
+	info := conversation.Of(v)
+	chat := &pb.BotChat{ConversationId: req.ConversationId, Type: info.Type, Title: info.Name, Username: info.Username, Role: me.Role}
+	if info.Type == pb.Conversation_DIRECT {
+		peer := conversation.Peer(v, me)
+		if !conversation.HasStartedBot(v, peer) {
+			return nil, conversation.ErrNotFound
+		}
+		chat.Peer = v.Person(peer.UserId).Number
+	}
+	scope := v.ReadScope(v.Caller())
+	for _, seq := range req.Seqs {
+		if m := readMessage(v, scope, seq); m != nil {
+			m.Replied = readMessage(v, scope, m.Sent.ReplyTo)
+			chat.Messages = append(chat.Messages, m)
+		}
+	}
+	return chat, nil
+}
+
+// readMessage returns nil if seq is 0, or if the message is deleted or outside the scope.
+func readMessage(v *entity.View, scope entity.ReadScope, seq uint64) *pb.BotMessage {
+	if seq == 0 {
+		return nil
+	}
+	e, sent, err := conversation.MessageWithin(v, seq, scope)
+	if err != nil || sent.Content == nil {
+		return nil
+	}
+	return &pb.BotMessage{Seq: seq, At: v.EventTime(e).UnixMilli(), Author: entity.SubjectNumber(v.Self().Tenant, e.By), Sent: sent}
+}
+
+func readUser(v *entity.View, req *pb.BotReadUserRequest) (*pb.BotUser, error) {
+	account, _ := user.Accounts.Get(v)
+	if account.GetUserId() == "" {
+		return nil, user.ErrNotFound.With(req.User)
+	}
+	profile, _ := user.Profiles.Get(v)
+	found := &pb.BotUser{Number: req.User, UserId: account.UserId, FirstName: profile.GetFirstName(), LastName: profile.GetLastName()}
+	if profile.GetUsername() != "" && !user.IsMinor(v) { // Strangers never see a minor's username.
+		found.Username = profile.Username
+	}
+	if req.WithDirect {
+		found.DirectId = v.DirectNumber(account.UserId, v.Caller().User)
+	}
+	return found, nil
+}
+
+func disclosed(v *entity.View, req *pb.DisclosedMessagesRequest) (*pb.DisclosedMessagesResponse, error) {
+	if _, err := conversation.RequireMember(v); err != nil {
+		return nil, err
+	}
+	if !entity.IsBot(req.BotId) {
+		return nil, user.ErrBotNotFound
+	}
+	before, limit, err := entity.ParsePage(v, req.Cursor, req.Limit)
+	if err != nil {
+		return nil, err
+	}
+	resp, scanned := &pb.DisclosedMessagesResponse{}, 0
+	own, bot := v.ReadScope(v.Caller()), v.ReadScope(v.Person(req.BotId))
+	for e := range conversation.ScanIntervals(v, own, cmp.Or(before, v.Head().Seq+1)) {
+		if e.By == v.Caller().User && own.Allows(e.Seq) && bot.Allows(e.Seq) {
+			resp.Messages = append(resp.Messages, conversation.Quote(v, e, e.Body.(*pb.MessageSent)))
+		}
+		if scanned++; scanned == maxDisclosedScan || len(resp.Messages) == limit {
+			resp.Cursor = entity.Cursor(e.Seq)
+			break
+		}
+	}
+	resp.Messages = withoutNils(resp.Messages)
+	return resp, nil
+}
