@@ -60,6 +60,11 @@ func ValidateContent(v entity.Viewer, c *pb.Content, own ...string) error {
 		return errLiveLocationNotSendable
 	case *pb.Content_Contact:
 		return nonEmpty(t.Contact.GetName(), "contact.name")
+	case *pb.Content_Invoice, *pb.Content_PaymentReceipt:
+		// Bots send only through the Bot API, which gets its invoices from Payments.PrepareInvoice.
+		if seller := c.GetInvoice().GetBotId(); !entity.IsBot(seller) || seller != v.Caller().User {
+			return errPaymentContentNotSendable
+		}
 	case *pb.Content_Custom:
 		return validateCustom(v, t.Custom, own)
 	}
@@ -200,6 +205,8 @@ func PlainText(c *pb.Content) string {
 		return t.Album.GetCaption()
 	case *pb.Content_Post:
 		return t.Post.GetText().GetText()
+	case *pb.Content_Invoice:
+		return t.Invoice.GetTitle() + "\n" + t.Invoice.GetDescription()
 	}
 	return ""
 }

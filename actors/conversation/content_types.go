@@ -58,6 +58,9 @@ func Copy(v entity.Viewer, c *pb.Content) (*pb.Content, error) {
 	if c.GetLive() != nil {
 		return nil, errLiveLocationNotForwardable
 	}
+	if c.GetInvoice() != nil || c.GetPaymentReceipt() != nil {
+		return nil, errPaymentContentNotSendable
+	}
 	if custom := c.GetCustom(); custom != nil {
 		return c, validateCustom(v, custom, nil)
 	}

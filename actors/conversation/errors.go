@@ -30,6 +30,8 @@ var (
 		"the post does not exist, or you cannot view it")
 	ErrRoomNotFound = entity.DefineError(entity.NotFound, "room_not_found",
 		"the room does not exist or was deleted")
+	errPaymentContentNotSendable = entity.DefineError(entity.Denied, "payment_content_not_sendable",
+		"you cannot send or forward invoices and receipts")
 	errLiveLocationNotSendable = entity.DefineError(entity.Denied, "live_location_not_sendable",
 		"a live location cannot be sent as a message; use Live.Start")
 	errTextEmpty = entity.DefineError(entity.Invalid, "text_empty",

@@ -179,6 +179,10 @@ func fileSlots(c *pb.Content) []fileSlot {
 		return []fileSlot{{t.Sticker.GetMedia(), t.Sticker}}
 	case *pb.Content_Link:
 		return []fileSlot{{t.Link.GetMedia(), t.Link}}
+	case *pb.Content_Invoice:
+		if photo := t.Invoice.GetPhoto(); photo != nil {
+			return visualSlots(photo, nil)
+		}
 	case *pb.Content_Album:
 		return slotsOfItems(t.Album.GetItems())
 	case *pb.Content_Post:

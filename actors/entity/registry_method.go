@@ -149,8 +149,8 @@ func newMethod(feature string, rpc protoreflect.MethodDescriptor, p Part, kinds 
 		return nil, fmt.Errorf("%s sets no_request_id, so its request must not have a request_id", name)
 	case !readOnly && !m.Internal && !retryable && !op.GetNoRequestId():
 		return nil, fmt.Errorf("%s: the request of a command needs a request_id", name)
-	case (m.page || m.perUser) && m.On != pb.Kind_CONVERSATION:
-		return nil, fmt.Errorf("%s: the per_user or page option requires on: CONVERSATION", name)
+	case m.On != pb.Kind_CONVERSATION && (m.page || m.perUser && m.On != pb.Kind_NAME):
+		return nil, fmt.Errorf("%s: the page option requires on: CONVERSATION, and per_user requires CONVERSATION or NAME", name)
 	case m.On != pb.Kind_USER && m.On != pb.Kind_NAME && m.to == nil && m.pair == nil && !m.creates && !m.page && !m.perUser && !m.Internal:
 		return nil, fmt.Errorf("%s: nothing in the request names the entity", name)
 	case m.to != nil && !m.takesText() && m.to.Kind() != protoreflect.Uint64Kind:

@@ -41,6 +41,7 @@ import (
 	"kith/actors/feature/nearby"
 	"kith/actors/feature/notices"
 	"kith/actors/feature/pages"
+	"kith/actors/feature/payments"
 	"kith/actors/feature/people"
 	"kith/actors/feature/pins"
 	"kith/actors/feature/places"
@@ -101,6 +102,7 @@ var All = []entity.Feature{
 	files.Feature,
 	stickers.Feature,
 	vault.Feature,
+	payments.Feature,
 	pins.Feature,
 	polls.Feature,
 	previews.Feature,

@@ -45,6 +45,8 @@ type Policy struct {
 	Calendar Calendar
 	// Push lists the tenant's push notification providers.
 	Push PushProviders
+	// FakePayments is set if bots without a payment provider can sell through the fake one.
+	FakePayments bool
 	// Assistants lists the tenant's AI assistants.
 	Assistants []*pb.AssistantItem
 	// Recipients maps a purpose's name to the parties that receive the data. Users see them before they

@@ -81,6 +81,7 @@ func (l *PolicyLoader) Load(c Config, name string) (_ *Tenant, err error) {
 	}
 	t.Policy.Terms, t.Policy.RunBy, t.Policy.ClockSpeed = legal.WithPolicy(l.terms[t.Terms], &t.Policy), t.RunBy, c.ClockSpeed
 	t.Policy.Push, t.Policy.Assistants, t.Policy.Recipients = t.Push.Offer(), c.assistantsOf(name), c.recipientsOf(name)
+	t.Policy.FakePayments = c.Payments.FakeURL != ""
 	t.Policy.Calendar = t.Calendar.load()
 	t.Policy.Region, t.Policy.Transfers = c.Region, c.Transfers(name)
 	translations.Translates.Set(&t.Policy, t.Translator.URL != "")

@@ -265,6 +265,10 @@ func (w *writer) plainText(sent *pb.MessageSent) string {
 		return named("Live location")
 	case *pb.Content_Contact:
 		return named("Contact", t.Contact.GetName(), t.Contact.GetPhone())
+	case *pb.Content_Invoice:
+		return named("Invoice", t.Invoice.GetTitle(), t.Invoice.GetDescription())
+	case *pb.Content_PaymentReceipt:
+		return named("Receipt", t.PaymentReceipt.GetTitle(), t.PaymentReceipt.GetOrderId())
 	case *pb.Content_Encrypted:
 		return w.say("This message is end-to-end encrypted, so only your devices have its text.")
 	case *pb.Content_Custom:

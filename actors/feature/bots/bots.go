@@ -49,7 +49,8 @@ func onMessageSent(tx *entity.Tx, sent *pb.MessageSent) error {
 	if sent.Markup != nil {
 		updateKeyboards(tx, sent)
 	}
-	if sent.Forwarded == nil { // Messages.Forward notifies each bot once for all of its copies.
+	// Messages.Forward notifies each bot once for all of its copies, and a payment has its own kind of update.
+	if sent.Forwarded == nil && sent.Content.GetPaymentReceipt() == nil {
 		conversation.NotifyBotsOfMessages(tx, tx.Head().Message)
 	}
 	return nil

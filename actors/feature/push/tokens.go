@@ -1,8 +1,6 @@
 package push
 
 import (
-	"crypto/aes"
-	"crypto/cipher"
 	"crypto/ecdh"
 	"encoding/base64"
 	"encoding/hex"
@@ -131,16 +129,13 @@ func holderOf(v entity.Viewer, a *pb.PushAddress) pb.Entity {
 	return pb.Entity{Tenant: uint32(ref.Tenant), Kind: ref.Kind, Number: ref.ID}
 }
 
-// seal encrypts a push address with a key specific to this user and device. Steps must be deterministic,
-// so the nonce is a keyed hash of the address.
+// seal encrypts a push address with a key specific to this user and device.
 func seal(v entity.Viewer, device string, a *pb.PushAddress) []byte {
 	plain, err := a.MarshalVT()
 	if err != nil {
 		panic(err)
 	}
-	box := cipherFor(v, device)
-	nonce := v.KeyedHash("push nonce", v.Self().String(), device, string(plain))[:box.NonceSize()]
-	return box.Seal(slices.Clone(nonce), nonce, plain, nil)
+	return entity.Seal(v, sealPurpose(v, device), plain)
 }
 
 // address returns the device's push address, or nil if it cannot be used. A token may have been registered
@@ -154,27 +149,16 @@ func (d device) address(v entity.Viewer) *pb.PushAddress {
 
 // open decrypts the output of seal. It returns nil if the data is corrupt.
 func open(v entity.Viewer, device string, sealed []byte) *pb.PushAddress {
-	box, address := cipherFor(v, device), &pb.PushAddress{}
-	if len(sealed) < box.NonceSize() {
-		return nil
-	}
-	plain, err := box.Open(nil, sealed[:box.NonceSize()], sealed[box.NonceSize():], nil)
-	if err != nil || address.UnmarshalVT(plain) != nil {
+	plain, ok := entity.Unseal(v, sealPurpose(v, device), sealed)
+	address := &pb.PushAddress{}
+	if !ok || address.UnmarshalVT(plain) != nil {
 		return nil
 	}
 	return address
 }
 
-func cipherFor(v entity.Viewer, device string) cipher.AEAD {
-	block, err := aes.NewCipher(v.KeyedHash("push token", v.Self().String(), device))
-	if err != nil {
-		panic(err)
-	}
-	box, err := cipher.NewGCM(block)
-	if err != nil {
-		panic(err)
-	}
-	return box
+func sealPurpose(v entity.Viewer, device string) string {
+	return "push token " + v.Self().String() + " " + device
 }
 
 // tokenOf returns the token of a device, or nil.

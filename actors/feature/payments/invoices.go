@@ -1,0 +1,125 @@
+package payments
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"strings"
+
+	"kith/actors/conversation"
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+const (
+	// These limits follow the Telegram Bot API.
+	maxTitleChars          = 32
+	maxDescriptionChars    = 255
+	maxPayloadBytes        = 128
+	maxStartParameterChars = 64
+	maxTotal               = math.MaxInt32
+
+	// These limits fit a long shopping cart.
+	maxPrices     = 100
+	maxLabelChars = 128
+
+	// currencies lists the ISO 4217 codes that Stripe accepts for cards, except MGA, whose minor unit is
+	// ambiguous. web/src/payments/money.ts lists those that do not have two decimals.
+	currencies = `AED AFN ALL AMD ANG AOA ARS AUD AWG AZN BAM BBD BDT BGN BHD BIF BMD BND BOB BRL BSD BWP BYN BZD CAD CDF CHF
+		CLP CNY COP CRC CVE CZK DJF DKK DOP DZD EGP ETB EUR FJD FKP GBP GEL GIP GMD GNF GTQ GYD HKD HNL HTG HUF IDR ILS INR ISK
+		JMD JOD JPY KES KGS KHR KMF KRW KWD KYD KZT LAK LBP LKR LRD LSL MAD MDL MKD MMK MNT MOP MUR MVR MWK MXN MYR MZN NAD NGN
+		NIO NOK NPR NZD OMR PAB PEN PGK PHP PKR PLN PYG QAR RON RSD RUB RWF SAR SBD SCR SEK SGD SHP SLE SOS SRD SZL THB TJS TND
+		TOP TRY TTD TWD TZS UAH UGX USD UYU UZS VND VUV WST XAF XCD XCG XOF XPF YER ZAR ZMW`
+)
+
+func prepareInvoice(v *entity.View, req *pb.PrepareInvoiceRequest) (*pb.Invoice, error) {
+	account, err := requireMerchant(v)
+	if err := cmp.Or(validateInvoice(req.Invoice), err); err != nil {
+		return nil, err
+	}
+	switch {
+	case merchants.Has(v) && req.ProviderToken != providerToken(v, account):
+		return nil, errNoProvider
+	case req.Payload == "":
+		return nil, entity.ErrFieldRequired.With("payload")
+	case len(req.Payload) > maxPayloadBytes:
+		return nil, entity.ErrFieldTooLarge.With("payload", maxPayloadBytes)
+	}
+	invoice := req.Invoice.CloneVT()
+	invoice.BotId, invoice.Test = v.Caller().User, isTest(account)
+	invoice.NeedShippingAddress = invoice.NeedShippingAddress || invoice.Flexible
+	invoice.SealedPayload = entity.Seal(v, payloadPurpose(invoice.BotId), []byte(req.Payload))
+	return invoice, nil
+}
+
+func payloadPurpose(botID string) string { return "invoice payload " + botID }
+
+func validateInvoice(invoice *pb.Invoice) error {
+	if !slices.Contains(strings.Fields(currencies), invoice.GetCurrency()) {
+		return errInvalidCurrency
+	}
+	return cmp.Or(
+		requireText("title", invoice.Title, maxTitleChars),
+		requireText("description", invoice.Description, maxDescriptionChars),
+		conversation.ValidateTextField("start_parameter", invoice.StartParameter, maxStartParameterChars),
+		validatePrices(invoice.Prices, 0),
+	)
+}
+
+// validatePrices checks the labels, and the total of base and prices.
+func validatePrices(prices []*pb.LabeledPrice, base int64) error {
+	if len(prices) > maxPrices {
+		return entity.ErrTooManyItems.With("prices", maxPrices)
+	}
+	for _, price := range prices {
+		if err := requireText("label", price.GetLabel(), maxLabelChars); err != nil {
+			return err
+		}
+	}
+	if total := base + Sum(prices); total < 1 || total > maxTotal {
+		return errInvalidTotal.With(maxTotal)
+	}
+	return nil
+}
+
+// Sum returns the total of prices, in minor units.
+func Sum(prices []*pb.LabeledPrice) (total int64) {
+	for _, price := range prices {
+		total += int64(price.GetAmount())
+	}
+	return total
+}
+
+func requireText(field, text string, maxChars int) error {
+	if strings.TrimSpace(text) == "" {
+		return entity.ErrFieldRequired.With(field)
+	}
+	return conversation.ValidateTextField(field, text, maxChars)
+}
+
+func readInvoice(v *entity.View, req *pb.ReadInvoiceRequest) (*pb.Invoice, error) {
+	if _, err := conversation.RequireMember(v); err != nil {
+		return nil, err
+	}
+	_, sent, err := conversation.Message(v, req.Seq)
+	if err != nil || sent.Content.GetInvoice() == nil {
+		return nil, errInvoiceNotFound
+	}
+	return sent.Content.GetInvoice(), nil
+}
+
+// askInvoice returns an invoice that the caller can pay, and the account of its seller.
+func askInvoice(v entity.Viewer, conversationID, seq uint64) (*pb.Invoice, *pb.MerchantAccount, error) {
+	invoice, err := entity.Ask[*pb.Invoice](v, &pb.ReadInvoiceRequest{ConversationId: conversationID, Seq: seq})
+	if err != nil {
+		return nil, nil, err
+	}
+	account, err := entity.Ask[*pb.MerchantAccount](v, &pb.MerchantRequest{Bot: v.Person(invoice.BotId).Number})
+	if err != nil {
+		return nil, nil, err
+	}
+	if invoice.Test != isTest(account) { // A test invoice must never charge a real card, nor the reverse.
+		return nil, nil, errInvoiceNotFound
+	}
+	return invoice, account, nil
+}

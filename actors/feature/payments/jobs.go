@@ -1,0 +1,93 @@
+package payments
+
+import (
+	"cmp"
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// A job is repeated by a timer until its result is reported. That one mechanism covers lost webhooks, an
+// unavailable provider and a crash of this server.
+const (
+	minRetryDelay = 2 * time.Second
+	// retryDivisor makes the delay an eighth of the time so far: about 50 attempts in 30 minutes, and 100 in
+	// a week.
+	retryDivisor = 8
+)
+
+func retryDelay(v entity.Viewer, since int64) time.Duration {
+	return max(minRetryDelay, age(v, since)/retryDivisor)
+}
+
+// actionFor returns what o, which may be nil, needs from the provider.
+func actionFor(o *pb.StoredOrder) pb.PaymentJob_Action {
+	switch o.GetOrder().GetState() {
+	case pb.Order_AWAITING_PAYMENT:
+		return pb.PaymentJob_FETCH
+	case pb.Order_CAPTURING:
+		return pb.PaymentJob_CAPTURE
+	case pb.Order_CANCELING:
+		return pb.PaymentJob_CANCEL
+	}
+	return pb.PaymentJob_NONE
+}
+
+func refresh(tx *entity.Tx, req *pb.RefreshOrderRequest) (*pb.RefreshOrderResponse, error) {
+	if o := loadOrder(tx, req.OrderId); actionFor(o) == pb.PaymentJob_FETCH && tx.Person(o.BotId).Number == req.Bot {
+		tx.EmitAnonymous(&pb.PaymentJobDue{OrderId: req.OrderId})
+	}
+	return &pb.RefreshOrderResponse{}, nil
+}
+
+func job(v *entity.View, req *pb.PaymentJobRequest) (*pb.PaymentJob, error) {
+	j, event := &pb.PaymentJob{}, v.Event(req.Seq)
+	if event == nil {
+		return j, nil
+	}
+	j.Subject = event.Body.(*pb.PaymentJobDue)
+	var sealed []byte
+	if o := loadOrder(v, j.Subject.OrderId); actionFor(o) != pb.PaymentJob_NONE {
+		j.Action, j.ObjectId, j.UserId, j.BotId, sealed = actionFor(o), o.Details.CheckoutId, o.UserId, o.BotId, o.Details.SealedAccount
+	} else if c, _ := customers.Get(v, pb.PaymentCustomerKey{Number: j.Subject.Customer}); c.GetStatus() == pb.PaymentCustomer_DELETING {
+		j.Action, j.ObjectId, j.BotId, sealed = pb.PaymentJob_DELETE_CUSTOMER, c.CustomerId, c.BotId, c.SealedAccount
+	} else {
+		return j, nil
+	}
+	original := unsealAccount(v, sealed)
+	j.Accounts = append(j.Accounts, original)
+	switch current := entity.AskOptional[*pb.MerchantAccount](v, &pb.MerchantRequest{Bot: v.Person(j.BotId).Number}); {
+	case current == nil && j.Action != pb.PaymentJob_DELETE_CUSTOMER:
+		j.Action = pb.PaymentJob_CANCEL // A deleted or suspended bot cannot fulfill the order.
+	case current != nil && current.Key != original.Key && isTest(current) == isTest(original):
+		j.Accounts = append(j.Accounts, current)
+	}
+	return j, nil
+}
+
+// report ignores repeated and outdated results, because an order never returns to an earlier state.
+func report(tx *entity.Tx, req *pb.ReportPaymentRequest) (*pb.ReportPaymentResponse, error) {
+	o := loadOrder(tx, req.OrderId)
+	if actionFor(o) == pb.PaymentJob_NONE {
+		return &pb.ReportPaymentResponse{}, nil
+	}
+	matches := req.Reference == req.OrderId && req.Currency == o.Details.Currency && req.Amount == total(o)
+	isNewHold := req.Status == pb.ReportPaymentRequest_AUTHORIZED && o.Order.State == pb.Order_AWAITING_PAYMENT
+	switch {
+	case isNewHold && matches:
+		enter(tx, o, pb.Order_AWAITING_APPROVAL)
+	case isNewHold:
+		cancel(tx, o, pb.Order_PAYMENT_FAILED)
+	case req.Status == pb.ReportPaymentRequest_PAID && matches && o.Order.State != pb.Order_CANCELING:
+		o.Details.PaymentId = req.PaymentId
+		enter(tx, o, pb.Order_PAID)
+	case req.Status == pb.ReportPaymentRequest_PAID: // The seller captured the payment outside Kith.
+		o.Order.Failure = pb.Order_RESULT_UNKNOWN
+		enter(tx, o, pb.Order_FAILED)
+	case req.Status == pb.ReportPaymentRequest_CANCELED:
+		o.Order.Failure = cmp.Or(o.Order.Failure, pb.Order_PAYMENT_FAILED)
+		enter(tx, o, pb.Order_FAILED)
+	}
+	return &pb.ReportPaymentResponse{}, nil
+}
