@@ -67,19 +67,15 @@ func flag(tx *entity.Tx, req *pb.FlagMessageRequest) (*pb.FlagMessageResponse, e
 	if sent == nil || !req.AboutSender && sent.Edited != req.Edited { // The new version gets its own review.
 		return &pb.FlagMessageResponse{}, nil
 	}
-	subject := &pb.CaseSubject{Type: pb.CaseSubject_MESSAGE, ConversationId: tx.Self().ID, Seq: req.Seq, EditedAt: sent.EditedAt}
-	switch {
-	case req.AboutSender:
+	subject, _ := trust.MessageSubject(tx, req.Seq)
+	subject.EditedAt = sent.EditedAt
+	if req.AboutSender {
 		subject = &pb.CaseSubject{Type: pb.CaseSubject_USER}
-	case conversation.IsThread(tx):
-		subject.Type = pb.CaseSubject_COMMENT
-	case conversation.HasPosts(tx):
-		subject.Type = pb.CaseSubject_POST
 	}
 	// Staff get only the text that the detector read. Attachments need a report by a recipient.
 	text := cmp.Or(conversation.TextOf(sent.Content), &pb.Text{Text: conversation.PlainText(sent.Content)})
 	trust.Report(tx, &pb.FileReportRequest{
-		Subject: subject, About: e.By,
+		Subject: subject, About: trust.Accused(tx, e, sent),
 		Report:   &pb.CaseEntry{Reason: req.Reason, Text: req.Note, StaffOnly: true},
 		Evidence: []*pb.CaseEntry{{Author: e.By, Evidence: &pb.Evidence{Content: pb.TextContent(text.Text, text.Entities...), SentAt: e.At}}},
 	})

@@ -1,9 +1,6 @@
 package cases
 
 import (
-	"cmp"
-	"slices"
-
 	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/actors/user"
@@ -21,12 +18,7 @@ func mine(v *entity.View, _ *pb.MyCasesRequest) (*pb.MyCasesResponse, error) {
 	if err := user.RequireSelf(v); err != nil {
 		return nil, err
 	}
-	resp := &pb.MyCasesResponse{}
-	for _, row := range ownCases.Scan(v, nil) {
-		resp.Cases = append(resp.Cases, row)
-	}
-	slices.SortStableFunc(resp.Cases, func(a, b *pb.OwnCase) int { return cmp.Compare(b.At, a.At) })
-	return resp, nil
+	return &pb.MyCasesResponse{Cases: user.LatestFirst(ownCases.Scan(v, nil))}, nil
 }
 
 func markRead(tx *entity.Tx, req *pb.MarkCaseReadRequest) (*pb.MarkCaseReadResponse, error) {

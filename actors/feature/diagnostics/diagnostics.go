@@ -49,7 +49,7 @@ func check(v *entity.View, req *pb.CheckDiagnosticsRequest) (*pb.CheckDiagnostic
 		return nil, errDiagnosticsConsentRequired
 	}
 	if len(req.Counts) > maxReportCounts {
-		return nil, entity.ErrFieldInvalid.With("counts", fmt.Sprintf("must have at most %d items", maxReportCounts))
+		return nil, entity.ErrTooManyItems.With("counts", maxReportCounts)
 	}
 	for _, c := range req.Counts {
 		if err := validate(c); err != nil {

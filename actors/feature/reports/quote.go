@@ -132,28 +132,10 @@ func quoteMessage(v *entity.View, req *pb.QuoteReportedRequest) (*pb.QuoteReport
 
 func messageReport(v *entity.View, event *entity.Event, message *pb.MessageSent) *pb.FileReportRequest {
 	entry := messageEvidence(event, message)
-	report := &pb.FileReportRequest{About: event.By, ForStaff: entry.StaffOnly, Evidence: []*pb.CaseEntry{entry}}
-	report.Subject, report.TribeId = messageSubject(v, event.Seq)
+	report := &pb.FileReportRequest{About: trust.Accused(v, event, message), ForStaff: entry.StaffOnly, Evidence: []*pb.CaseEntry{entry}}
+	report.Subject, report.TribeId = trust.MessageSubject(v, event.Seq)
 	report.Subject.EditedAt = message.EditedAt
-	switch {
-	case entity.IsAssistant(event.By):
-		report.About = ""
-	case !event.HasAuthor() && !message.System: // A channel does not record who wrote an unsigned post.
-		report.About = conversation.Owner(v)
-	}
 	return report
-}
-
-// messageSubject identifies the message at seq, and the tribe or page that it belongs to, if any.
-func messageSubject(v entity.Viewer, seq uint64) (subject *pb.CaseSubject, parent uint64) {
-	subject, parent = &pb.CaseSubject{Type: pb.CaseSubject_MESSAGE, ConversationId: v.Self().ID, Seq: seq}, conversation.Of(v).GetParentId()
-	switch {
-	case conversation.HasPosts(v):
-		subject.Type, parent = pb.CaseSubject_POST, v.Self().ID
-	case conversation.IsThread(v):
-		subject.Type = pb.CaseSubject_COMMENT
-	}
-	return subject, parent
 }
 
 // messageEvidence copies a message. A view-once image is only for staff, or else a tribe's moderator could keep

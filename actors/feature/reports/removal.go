@@ -62,7 +62,7 @@ func beforeRevoke(tx *entity.Tx, req *pb.RevokeRequest) error {
 	if !moderates || !conversation.MessageExists(tx, req.Seq) || tx.Event(req.Seq).By == tx.Caller().User {
 		return nil
 	}
-	subject, tribe := messageSubject(tx, req.Seq)
+	subject, tribe := trust.MessageSubject(tx, req.Seq)
 	trust.Impose(tx, &pb.Case{About: tx.Event(req.Seq).By, Subject: subject, TribeId: tribe}, &pb.Sanction{Kind: pb.Sanction_REMOVED, Statement: req.Reason})
 	return nil
 }
