@@ -64,7 +64,11 @@ func readChat(v *entity.View, req *pb.BotReadChatRequest) (*pb.BotChat, error) {
 		return nil, err
 	}
 	info := conversation.Of(v)
-	chat := &pb.BotChat{ConversationId: req.ConversationId, Type: info.Type, Title: info.Name, Username: info.Username, Role: me.Role}
+	chat := &pb.BotChat{ConversationId: req.ConversationId, Type: info.Type, Role: me.Role}
+	if me.Role == pb.Role_ROLE_UNSPECIFIED {
+		return chat, nil
+	}
+	chat.Title, chat.Username = info.Name, info.Username
 	if info.Type == pb.Conversation_DIRECT {
 		peer := conversation.Peer(v, me)
 		if !conversation.HasStartedBot(v, peer) {
