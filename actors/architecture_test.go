@@ -107,6 +107,7 @@ var imports = map[string]string{
 	"internal/service/diagnostics": "actors/entity actors/pb actors/feature/ actors/invoke gateway/httpapi gateway/ratelimit",
 	"internal/service/files":       "actors/entity actors/tenancy actors/pb actors/policy gateway/httpapi storage/keyfile gateway/ratelimit internal/media internal/outbound internal/legal/processors storage/objects internal/workgroup",
 	"internal/service/holds":       "actors/entity actors/pb actors/invoke gateway/httpapi internal/service/files internal/workgroup",
+	"internal/service/payments":    "actors/entity actors/pb actors/user actors/feature/ actors/invoke gateway/httpapi gateway/ratelimit internal/legal internal/legal/processors internal/outbound internal/payment internal/workgroup",
 	"internal/service/mailbox":     "actors/entity actors/pb actors/invoke gateway/httpapi gateway/ratelimit",
 	"internal/service/previews":    "actors/entity actors/pb actors/conversation actors/invoke gateway/httpapi gateway/ratelimit internal/outbound internal/service/files",
 	"internal/service/publicpages": "actors/entity actors/pb actors/conversation geo gateway/httpapi gateway/ratelimit internal/legal internal/legal/processors internal/service/files",

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"kith/actors/feature/payments"
 	"kith/actors/user"
 	"kith/internal/legal/processors"
 )
@@ -44,6 +45,9 @@ func (c Config) Parties(tenant string) (all []processors.Party) {
 	add("webhook", processors.Webhook, t.Webhook.URL)
 	if t.Webhook.Check != "" {
 		named("webhook_check", processors.Checker, t.Webhook.URL, t.Processors["webhook"])
+	}
+	if payments.Enabled(&t.Policy) {
+		named("bot_payments", processors.BotPayments, "", processors.Label{Name: "Stripe", Privacy: "https://stripe.com/privacy"})
 	}
 	add("files", processors.Storage, c.Files.S3.URL)
 	add("backups", processors.Backups, c.Backup.S3.URL)

@@ -65,6 +65,7 @@ func (n *Node) listServices(clockRight bool) []service {
 		{Consumers: n.auditConsumers},
 		n.fileService(),
 		n.holdService(),
+		n.paymentService(),
 		n.pushService(),
 		n.mailerService(),
 		{Mount: n.mountMailbox},

@@ -34,6 +34,8 @@ var (
 	signsIn      = Field{"sign_in", "When you sign in to this server"}
 	ipAddress    = Field{"ip_address", "Your IP address and browser type"}
 	mapArea      = Field{"map_area", "The area shown on the map, which can be where you or the people you chat with are"}
+	purchase     = Field{"purchase", "The product, its price and the order ID"}
+	cardDetails  = Field{"checkout", "The card and contact details that you enter at checkout"}
 	hashStart    = Field{"password_hash", "Five characters of your password’s hash, which match many other passwords"}
 
 	// impersonal marks a key that holds no personal data, such as the tenant's name.
@@ -59,6 +61,12 @@ var (
 		key{"event", events}, key{"user_id", account}, key{"conversation_id", where}, key{"in", where}, key{"hidden_from", hidden}, key{"tenant", impersonal})
 	Checker = declare("Message screening", "Checks messages and other shared text before delivery and can reject them.",
 		key{"content", draft}, key{"method", draft}, key{"user_id", account}, key{"conversation_id", where}, key{"seq", where}, key{"in", where}, key{"tenant", impersonal})
+
+	// BotPayments covers payment.CheckoutRequest, and what the user enters on the provider's own page.
+	BotPayments = declare("Payments to bots", "Charges your card for the seller when you pay a bot’s invoice.",
+		key{"Title", purchase}, key{"Currency", purchase}, key{"Amount", purchase}, key{"Interval", purchase}, key{"Reference", purchase},
+		key{"IdempotencyKey", purchase}, key{"Customer", cardDetails}, key{"Email", cardDetails}, key{"address", ipAddress},
+		key{"ReturnURL", impersonal}, key{"WebhookURL", impersonal})
 
 	Scanner = declare("File scanning", "Scans each file before others can download it.",
 		key{"url", file}, key{"ref", file}, key{"name", fileFacts}, key{"mime", fileFacts}, key{"bytes", fileFacts}, key{"user_id", account}, key{"tenant", impersonal})

@@ -1,0 +1,43 @@
+package server
+
+import (
+	"context"
+	"strings"
+
+	"kith/actors/entity"
+	feature "kith/actors/feature/payments"
+	"kith/actors/host"
+	"kith/gateway/httpapi"
+	"kith/internal/service/payments"
+)
+
+func (n *Node) paymentService() service {
+	var s *payments.Service
+	return service{
+		Open: func() error {
+			s = payments.New(payments.Deps{
+				Registry: n.registry, Node: n.Host, Pool: n.outbound, Log: n.Log,
+				PublicURL: n.baseURL, FakeURL: n.Config.Payments.FakeURL, Rehearsal: n.Config.Rehearsal,
+			})
+			return nil
+		},
+		Consumers: func() map[string]host.Consumer { return map[string]host.Consumer{feature.ConsumerName: s} },
+		Mount:     func(h *httpapi.Server) error { return s.Mount(h) },
+		Start: func() error {
+			s.Start()
+			return nil
+		},
+		Stop: func(ctx context.Context) error {
+			s.Stop(ctx)
+			return nil
+		},
+	}
+}
+
+// baseURL returns a tenant's public URL without a trailing slash, or "" if the tenant has been removed.
+func (n *Node) baseURL(number entity.Tenant) string {
+	if t := n.Tenants.Get(number); t != nil {
+		return strings.TrimRight(n.PublicURL(t.Name), "/")
+	}
+	return ""
+}
