@@ -1067,6 +1067,7 @@ type DialogInfo struct {
 	CustomRights    *MemberRights `protobuf:"bytes,13,opt,name=custom_rights,json=customRights,proto3" json:"custom_rights,omitempty"`
 	SlowModeSeconds uint32        `protobuf:"varint,31,opt,name=slow_mode_seconds,json=slowModeSeconds,proto3" json:"slow_mode_seconds,omitempty"` // The minimum time between the caller's messages. Zero if slow mode is off or the caller is exempt.
 	Encrypted       bool          `protobuf:"varint,14,opt,name=encrypted,proto3" json:"encrypted,omitempty"`                                      // Whether messages are end-to-end encrypted.
+	Bots            uint32        `protobuf:"varint,63,opt,name=bots,proto3" json:"bots,omitempty"`                                                // The number of bots in a direct conversation or group. If there are any, call Bots.Menu.
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -1218,6 +1219,13 @@ func (x *DialogInfo) GetEncrypted() bool {
 		return x.Encrypted
 	}
 	return false
+}
+
+func (x *DialogInfo) GetBots() uint32 {
+	if x != nil {
+		return x.Bots
+	}
+	return 0
 }
 
 // DialogState is the state of a conversation for one member.
@@ -1785,7 +1793,7 @@ const file_actors_feature_receipts_receipts_proto_rawDesc = "" +
 	"\x06hidden\x18\x06 \x03(\x04R\x06hidden\x12'\n" +
 	"\x04info\x18\a \x01(\v2\x13.kith.v1.DialogInfoR\x04info\x12\x0e\n" +
 	"\x02at\x18\b \x01(\x03R\x02at\x12+\n" +
-	"\x11author_acquainted\x18\t \x01(\bR\x10authorAcquainted\"\xcb\x04\n" +
+	"\x11author_acquainted\x18\t \x01(\bR\x10authorAcquainted\"\xdf\x04\n" +
 	"\n" +
 	"DialogInfo\x12.\n" +
 	"\x04type\x18\x01 \x01(\x0e2\x1a.kith.v1.Conversation.TypeR\x04type\x12\x12\n" +
@@ -1807,7 +1815,8 @@ const file_actors_feature_receipts_receipts_proto_rawDesc = "" +
 	"\tparent_id\x18\f \x01(\x04R\bparentId\x12:\n" +
 	"\rcustom_rights\x18\r \x01(\v2\x15.kith.v1.MemberRightsR\fcustomRights\x12*\n" +
 	"\x11slow_mode_seconds\x18\x1f \x01(\rR\x0fslowModeSeconds\x12\x1c\n" +
-	"\tencrypted\x18\x0e \x01(\bR\tencrypted\"\x8e\x03\n" +
+	"\tencrypted\x18\x0e \x01(\bR\tencrypted\x12\x12\n" +
+	"\x04bots\x18? \x01(\rR\x04bots\"\x8e\x03\n" +
 	"\vDialogState\x12\"\n" +
 	"\x04last\x18\x01 \x01(\v2\x0e.kith.v1.EventR\x04last\x12\x16\n" +
 	"\x06unread\x18\x02 \x01(\rR\x06unread\x12\x1a\n" +

@@ -392,6 +392,7 @@ func (m *DialogInfo) CloneVT() *DialogInfo {
 	r.CustomRights = m.CustomRights.CloneVT()
 	r.SlowModeSeconds = m.SlowModeSeconds
 	r.Encrypted = m.Encrypted
+	r.Bots = m.Bots
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -1489,6 +1490,13 @@ func (m *DialogInfo) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.Bots != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Bots))
+		i--
+		dAtA[i] = 0x3
+		i--
+		dAtA[i] = 0xf8
+	}
 	if m.SlowModeSeconds != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.SlowModeSeconds))
 		i--
@@ -2455,6 +2463,9 @@ func (m *DialogInfo) SizeVT() (n int) {
 	}
 	if m.SlowModeSeconds != 0 {
 		n += 2 + protohelpers.SizeOfVarint(uint64(m.SlowModeSeconds))
+	}
+	if m.Bots != 0 {
+		n += 2 + protohelpers.SizeOfVarint(uint64(m.Bots))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -5009,6 +5020,25 @@ func (m *DialogInfo) UnmarshalVT(dAtA []byte) error {
 				b := dAtA[iNdEx]
 				iNdEx++
 				m.SlowModeSeconds |= uint32(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 63:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Bots", wireType)
+			}
+			m.Bots = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.Bots |= uint32(b&0x7F) << shift
 				if b < 0x80 {
 					break
 				}

@@ -13,7 +13,7 @@ export type Route =
       room?: boolean;
       link?: string;
     }
-  | { at: 'public'; username: string } // Without a username, the list of public chats.
+  | { at: 'public'; username: string; start?: string } // Without a username, the list of public chats.
   | { at: 'tribes'; path: string[] } // See tribes/tribes.tsx.
   | { at: 'nearby'; places?: boolean }
   | { at: 'people'; who: string; activity?: boolean }
@@ -38,7 +38,8 @@ const read = (): Route => {
   if (at === 'people-activity') return { at: 'people', who: '', activity: true };
   if (at === 'stickers') return { at: 'chats', stickers: a };
   if (at === 'public') return { at, username: '' };
-  if (at && /^@[\w.-]+$/.test(at)) return { at: 'public', username: at.slice(1) };
+  const [, username, start] = /^@([\w.-]+)(?:\?start=([\w=-]{0,64}))?$/.exec(at!) ?? []; // See bots/start.tsx.
+  if (username) return { at: 'public', username, start };
   if (at === 'nearby') return { at, places: a === 'places' };
   try {
     if (at === 't')

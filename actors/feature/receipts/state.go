@@ -127,13 +127,17 @@ func info(v *entity.View, m *pb.Member) *pb.DialogInfo {
 		return nil
 	}
 	is := conversation.Of(v)
-	return &pb.DialogInfo{
+	info := &pb.DialogInfo{
 		Type: is.Type, Name: is.Name, Photo: is.Photo, PageOf: is.PageOf, Members: conversation.VisibleMemberCount(is, m), Large: is.Large,
 		Role: m.Role, Permissions: is.Permissions.CloneVT(), Signatures: is.Signatures, Username: is.Username, Encrypted: is.Encrypted,
 		Protected: conversation.ProtectionApplies(v, m, v.Head().Seq+1), ProtectedByMe: is.Type == pb.Conversation_DIRECT && slices.Contains(is.ProtectedBy, m.Number),
 		Discreet: conversation.Discreet(v, m), ParentId: is.ParentId, CustomRights: conversation.CustomRights(v, m),
 		SlowModeSeconds: uint32(conversation.SlowModeInterval(v, m).Seconds()),
 	}
+	if len(is.Bots) > 0 && !conversation.HidesMembers(v) {
+		info.Bots = uint32(len(is.Bots))
+	}
+	return info
 }
 
 // showPeer adds the peer's read and delivery positions in a direct conversation, if m may see them. The

@@ -4,7 +4,7 @@ import { useComputed, useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import type { ChatFolder } from '../api/types.gen.ts';
 import { hasEncryptedChats, loadChatScreens, Lock } from '../encryption/entry.tsx';
-import { hasPosts, isMuted, isSaved, isUnread, isService, type Dialog, type Folder } from '../store/dialog.ts';
+import { hasPosts, isBot, isMuted, isSaved, isService, isUnread, type Dialog, type Folder } from '../store/dialog.ts';
 import { archived, chats, log, me, nameOf, person, requests } from '../store/state.ts';
 import { isMessage, type Message } from '../store/log.ts';
 import { pending } from '../store/outbox.ts';
@@ -332,15 +332,16 @@ export function Row({ dialog: d }: { dialog: Dialog }) {
 export const readThrough = (d: Dialog) =>
   d.peer
     ? (d.state?.peer_read ?? 0)
-    : (log(d.conversation_id!).value.rows.findLast((r) => isMessage(r) && r.by !== me.value && !r.body.system)?.seq ??
-        1) - 1;
+    : (log(d.conversation_id!).value.rows.findLast(
+        (r) => isMessage(r) && r.by !== me.value && !r.body.system && !isBot(r.by),
+      )?.seq ?? 1) - 1;
 
 /**
- * wasRead reports whether another member has read a message. It returns undefined for incoming messages
- * and posts, which show no read status.
+ * wasRead reports whether another member has read a message. It returns undefined for incoming messages,
+ * posts and messages to a bot, which show no read status.
  */
 export const wasRead = (d: Dialog, message: Message, through?: number) =>
-  message.by !== me.value || hasPosts(d) ? undefined : message.seq <= (through ?? readThrough(d));
+  message.by !== me.value || hasPosts(d) || isBot(d.peer) ? undefined : message.seq <= (through ?? readThrough(d));
 
 /** Ticks shows whether an outgoing message is sent or read. */
 export function Ticks({ read }: { read?: boolean }) {

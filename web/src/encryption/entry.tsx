@@ -2,7 +2,7 @@
 
 import { computed, effect } from '@preact/signals';
 import { t } from '../i18n/index.ts';
-import { isAssistant, type Dialog } from '../store/dialog.ts';
+import { isAssistant, isBot, type Dialog } from '../store/dialog.ts';
 import { isEncrypted } from '../store/encrypted.ts';
 import { dialogs, person } from '../store/state.ts';
 import { Icon } from '../ui/icons.tsx';
@@ -18,6 +18,7 @@ export const canStartSecretChat = (user?: string) =>
   Boolean(user) &&
   deviceState.value !== 'unavailable' &&
   !isAssistant(user) &&
+  !isBot(user) &&
   !person(user!).gone &&
   !person(user!).blocked;
 

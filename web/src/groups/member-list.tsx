@@ -3,6 +3,7 @@
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { call, connected } from '../api/socket.ts';
+import { throttled } from '../api/throttle.ts';
 import type { Event, GetGroupResponse, GroupMember, Role } from '../api/types.gen.ts';
 import { assistants } from '../assistant/catalog.ts';
 import { rovingTabIndex } from '../ui/keyboard.ts';
@@ -15,14 +16,14 @@ import { Skeleton } from '../ui/skeleton.tsx';
 import { isAdmin, may } from '../messages/actions.tsx';
 import { openPerson } from '../profiles/open.tsx';
 import { subscribePresence, presenceLabel } from '../profiles/presence.ts';
-import { isAssistant, type Dialog } from '../store/dialog.ts';
+import { isAssistant, isBot, type Dialog } from '../store/dialog.ts';
 import { enqueue } from '../store/outbox.ts';
 import { me, replacePeople, nameOf, person } from '../store/state.ts';
 import { onEvent } from '../store/sync.ts';
 import { t } from '../i18n/all.ts';
 import { debounceMs } from '../i18n/search.ts';
 import { inviteSheet } from './invite.tsx';
-import { applyEvent, mergeMembers, sortByRank } from './members.ts';
+import { applyEvent, changedMembers, mergeMembers, sortByRank } from './members.ts';
 import { usePages } from './pagination.ts';
 import { outranks, rolesOf, type Right } from './rights.ts';
 import { strings } from './strings.ts';
@@ -114,7 +115,10 @@ function MemberList({ dialog: d, group, words }: Props & { words: string }) {
   useEffect(
     () =>
       onEvent((event) => {
-        if (event.type !== 'Connected' && event.conversation === conversation_id) happens(event);
+        if (event.type === 'Connected' || event.conversation !== conversation_id) return;
+        happens(event);
+        // Events do not say whether a bot has access to messages.
+        for (const id of changedMembers(event).filter(isBot)) throttled(() => renew(id), id);
       }),
     [conversation_id],
   );
@@ -219,9 +223,7 @@ function MemberRow(shown: MemberRowProps) {
         <span class="grow cut">
           <b dir="auto">{nameOf(p)}</b>
           <br />
-          <span class="small soft">
-            {id === me.value ? t.online : p.assistant ? t.marks.ASSISTANT : presenceLabel(p.presence)}
-          </span>
+          <span class="small soft">{statusOf(m)}</span>
         </span>
         <span class="labels">
           {m.restriction && <span class="chip warn">{strings.restricted}</span>}
@@ -245,6 +247,13 @@ function MemberRow(shown: MemberRowProps) {
       )}
     </li>
   );
+}
+
+/** statusOf returns the line below a member's name. */
+function statusOf({ user_id = '', reads_messages }: GroupMember): string {
+  if (isBot(user_id)) return reads_messages ? strings.botHasAccess : strings.botHasNoAccess;
+  if (isAssistant(user_id)) return t.marks.ASSISTANT;
+  return user_id === me.value ? t.online : presenceLabel(person(user_id));
 }
 
 /** reporting returns the menu item that reports a member to their tribe's moderators. */
@@ -294,16 +303,19 @@ function itemsFor({ group, member: m, happens, renew }: MemberRowProps): MenuIte
     happens({ type: 'RoleChanged', body: { user_id, role } } as Event);
     enqueue('Groups.SetRole', { conversation_id, user_id, role }).catch(renew);
   };
+  const makeAdmin = async () =>
+    isBot(user_id) ? (await import('../bots/profile.tsx')).confirmBotAdmin(() => appoint('ADMIN')) : appoint('ADMIN');
   const all: (MenuItem | false)[] = [
     owner &&
       (m.role === 'ADMIN'
         ? { icon: 'down', name: t.noAdmin, act: () => appoint('MEMBER') }
-        : { icon: 'key', name: t.makeAdmin, act: () => appoint('ADMIN') }),
-    owner && {
-      icon: 'flag',
-      name: t.makeOwner,
-      act: () => confirm(t.makeOwnerAsk(name), t.makeOwnerSays, t.makeOwner, () => appoint('OWNER')),
-    },
+        : { icon: 'key', name: t.makeAdmin, act: makeAdmin }),
+    owner &&
+      !isBot(user_id) && {
+        icon: 'flag',
+        name: t.makeOwner,
+        act: () => confirm(t.makeOwnerAsk(name), t.makeOwnerSays, t.makeOwner, () => appoint('OWNER')),
+      },
     human && can('MANAGE_ROLES') && { icon: 'star', name: strings.rolesAndTitle, act: sheet('askRoles') },
     human && can('RESTRICT') && { icon: 'quiet', name: strings.restrict, act: sheet('askRestrict') },
     can('BAN') && { icon: 'out', name: t.remove, bad: true, act: sheet('askBan') },

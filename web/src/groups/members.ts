@@ -30,6 +30,12 @@ export function applyEvent(people: readonly GroupMember[], event: Event): readon
   }
 }
 
+/** changedMembers returns the users who joined or changed rank in an event. */
+export function changedMembers({ type, body }: Event): string[] {
+  if (type === 'MembersJoined') return body.user_ids ?? [];
+  return type === 'MemberJoined' || type === 'RoleChanged' ? [body.user_id!] : [];
+}
+
 /** sortByRank puts the owner first, then admins, then other members in their original order. */
 export const sortByRank = (people: readonly GroupMember[]) =>
   [...people].sort((a, b) => Math.max(rankOf(b), 1) - Math.max(rankOf(a), 1));

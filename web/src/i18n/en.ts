@@ -45,7 +45,7 @@ export const en = {
   serviceChat: 'Service Notifications',
   savedMessages: 'Saved Messages',
   saveMessage: 'Save',
-  marks: { ASSISTANT: 'assistant', VERIFIED: 'verified', STAFF: 'staff', SCAM: 'scam', FAKE: 'fake' },
+  marks: { ASSISTANT: 'assistant', BOT: 'bot', VERIFIED: 'verified', STAFF: 'staff', SCAM: 'scam', FAKE: 'fake' },
   noChats: 'No chats yet',
   nothingFound: 'No results',
   unnamed: 'Unnamed',

@@ -46,6 +46,7 @@ export const ru: Text = {
   saveMessage: 'В избранное',
   marks: {
     ASSISTANT: 'ассистент',
+    BOT: 'бот',
     VERIFIED: 'подтверждено',
     STAFF: 'сотрудник',
     SCAM: 'мошенник',

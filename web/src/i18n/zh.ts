@@ -44,7 +44,7 @@ export const zh: Text = {
   serviceChat: '服务通知',
   savedMessages: '收藏夹',
   saveMessage: '收藏',
-  marks: { ASSISTANT: '助手', VERIFIED: '已认证', STAFF: '工作人员', SCAM: '诈骗', FAKE: '假冒' },
+  marks: { ASSISTANT: '助手', BOT: '机器人', VERIFIED: '已认证', STAFF: '工作人员', SCAM: '诈骗', FAKE: '假冒' },
   noChats: '暂无聊天',
   nothingFound: '无结果',
   unnamed: '未命名',

@@ -9,6 +9,7 @@ import { find } from '../store/log.ts';
 import { resend, discard, pending, uploading, type OutboxItem } from '../store/outbox.ts';
 import { dialog, log, me, nameOf, person } from '../store/state.ts';
 import { answersModule } from '../assistant/entry.tsx';
+import { commandSender } from '../bots/entry.ts';
 import { LinkCard } from '../cards/link-card.tsx';
 import { authorOf, Ticks } from '../dialogs/list.tsx';
 import { captionOf, refOf } from '../files/content.ts';
@@ -31,7 +32,7 @@ import { asMessage, Poll } from './poll.tsx';
 import { isPoll } from './polls.ts';
 import { Reactions } from './reactions.tsx';
 import { maskSpoilers } from './spans.ts';
-import { MessageText } from './message-text.tsx';
+import { MessageText, type TextActions } from './message-text.tsx';
 
 interface BubbleProps {
   dialog: Dialog;
@@ -130,7 +131,7 @@ export function Bubble({ dialog: d, message, named, read }: BubbleProps) {
       ) : frame ? (
         <AttachmentFrame content={body.content} conversation={conversation} message={message} />
       ) : (
-        <Content message={body} imageUrl={imageUrl} />
+        <Content message={body} imageUrl={imageUrl} onCommand={commandSender(d, message.by)} />
       )}
       {isRequested(d, message.seq, true) && (
         <Lazy
@@ -177,6 +178,9 @@ export function Bubble({ dialog: d, message, named, read }: BubbleProps) {
         {edit ? <Icon name="clock" small /> : <Ticks read={read} />}
       </span>
       <Reactions conversation={conversation} seq={message.seq} disabled={d.visitor} />
+      {trusted && body.markup?.kind === 'INLINE_KEYBOARD' && (
+        <Lazy load={() => import('../bots/keyboard.tsx')} what="InlineKeyboard" props={{ dialog: d, message }} quiet />
+      )}
       <button class="icon act" aria-label={t.messageMenu} tabIndex={-1} onClick={open} />
     </div>
   );
@@ -201,7 +205,7 @@ function bundledImageOf(message: Message['body']): string | undefined {
 }
 
 /** Content renders a contact, a bundled image or text, and falls back to a one-line preview for other content. */
-function Content({ message, imageUrl }: { message: Message['body']; imageUrl?: string }) {
+function Content({ message, imageUrl, onCommand }: { message: Message['body']; imageUrl?: string } & TextActions) {
   const text = message.content?.text;
   if (message.content?.contact)
     return (
@@ -218,7 +222,11 @@ function Content({ message, imageUrl }: { message: Message['body']; imageUrl?: s
         </span>
       </>
     );
-  return text ? <MessageText said={text} /> : <span class="words soft">{previewText(message)}</span>;
+  return text ? (
+    <MessageText said={text} onCommand={onCommand} />
+  ) : (
+    <span class="words soft">{previewText(message)}</span>
+  );
 }
 
 /** Quote previews and links to the message being replied to. */

@@ -248,6 +248,9 @@ export function Composer({ dialog: d, asks }: { dialog: Dialog; asks?: Assistant
         onSelect={(e) => mentions.moved(e.currentTarget)}
         onKeyDown={keys}
       />
+      {Boolean(d.info?.bots) && !edits && (
+        <Lazy load={() => import('../bots/composer.tsx')} what="BotControls" props={{ dialog: d, field }} quiet />
+      )}
       {!text && !edits && !asks && <StickerButton conversation={conversation} />}
       <button
         type="button"

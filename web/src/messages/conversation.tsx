@@ -2,9 +2,10 @@
 
 import { useEffect } from 'preact/hooks';
 import { connected } from '../api/socket.ts';
+import { loadBotStart } from '../bots/entry.ts';
 import { loadChatScreens, Lock } from '../encryption/entry.tsx';
 import { chatStates, deviceState, isSecret } from '../encryption/state.ts';
-import { isService, type Dialog } from '../store/dialog.ts';
+import { isBot, isService, type Dialog } from '../store/dialog.ts';
 import { isEncrypted } from '../store/encrypted.ts';
 import { nameOf, person } from '../store/state.ts';
 import { titleOf } from '../dialogs/list.tsx';
@@ -118,6 +119,8 @@ export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number 
       ) : d.side === 'CLOSED' || unusable || (isSecret(conversation) && person(d.peer!).blocked) ? null : d.peer &&
         person(d.peer).gone ? (
         <p class="closed small soft">{t.deletedAccount}</p>
+      ) : isBot(d.peer) && !d.state?.last ? (
+        <Lazy load={loadBotStart} what="BotStartBar" props={{ dialog: d }} />
       ) : may(d, 'send') ? (
         <Composer key={conversation} dialog={d} />
       ) : isService(d) ? (
@@ -135,7 +138,7 @@ export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number 
 const side = () => import('../people/request-bar.tsx');
 
 /** about returns the header subtitle: the peer's presence or the member count. */
-const about = (d: Dialog) => (d.peer ? presenceLabel(person(d.peer).presence) : memberCountLabel(d));
+const about = (d: Dialog) => (d.peer ? presenceLabel(person(d.peer)) : memberCountLabel(d));
 
 /** ScheduledButton shows the number of scheduled messages and opens their list. */
 function ScheduledButton({ conversation }: { conversation: number }) {

@@ -66,6 +66,11 @@ const maxShownUrl = 300;
 function confirmOpening(e: MouseEvent, url: string) {
   if (e.button > 1) return;
   e.preventDefault();
+  confirmLink(url);
+}
+
+/** confirmLink shows a safe URL, and opens it if the user agrees. */
+export function confirmLink(url: string) {
   const shown = new URL(url);
   shown.username = shown.password = ''; // They can imitate a host.
   const address = shown.href.length > maxShownUrl ? `${shown.href.slice(0, maxShownUrl)}…` : shown.href;

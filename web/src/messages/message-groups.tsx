@@ -4,8 +4,9 @@
 import type { ComponentChildren } from 'preact';
 import { useMemo, useRef } from 'preact/hooks';
 import type { GroupActivity } from '../api/types.gen.ts';
+import { loadBotStart } from '../bots/entry.ts';
 import { loadChatScreens } from '../encryption/entry.tsx';
-import { hasPosts, isService, type Dialog } from '../store/dialog.ts';
+import { hasPosts, isBot, isService, type Dialog } from '../store/dialog.ts';
 import { isEncrypted } from '../store/encrypted.ts';
 import type { Message } from '../store/log.ts';
 import type { OutboxItem } from '../store/outbox.ts';
@@ -167,6 +168,8 @@ export function MessageGroups({ dialog, rows, activity = [], unsent, fresh }: Pr
         quiet
       />,
     );
+  if (!out.length && isBot(d.peer) && !dialog.state?.last)
+    return <Lazy load={loadBotStart} what="BotIntro" props={{ id: d.peer! }} quiet />;
   if (!out.length && !dialog.state?.last) return <li class="day">{t.nothingSaid}</li>;
   return <>{out}</>;
 }

@@ -8,14 +8,17 @@ import { me } from '../store/state.ts';
 import { CodeBlock, Spoiler, TextLink } from './formatted.tsx';
 import { spansOf, type Span } from './spans.ts';
 
-/** HashtagLink returns the URL for a hashtag. If none is provided, hashtags render as plain text. */
-type HashtagLink = (tag: string) => string;
+/** TextActions makes hashtags and bot commands clickable. By default, they render as plain text. */
+export interface TextActions {
+  tagged?: (tag: string) => string; // Returns a hashtag's URL.
+  onCommand?: (command: string) => void;
+}
 
-export function MessageText({ said, tagged }: { said: Said; tagged?: HashtagLink }) {
+export function MessageText({ said, ...actions }: { said: Said } & TextActions) {
   const text = said.text ?? '';
   return (
     <span class={isEmoji(text) ? 'words big' : 'words'}>
-      {renderSpans(text, 0, text.length, spansOf(said), tagged)}
+      {renderSpans(text, 0, text.length, spansOf(said, Boolean(actions.onCommand)), actions)}
     </span>
   );
 }
@@ -26,13 +29,13 @@ export function renderSpans(
   from: number,
   to: number,
   parts: readonly Span[],
-  tagged?: HashtagLink,
+  actions: TextActions = {},
 ): ComponentChildren {
   const out: ComponentChildren[] = [];
   for (const part of parts) {
     out.push(
       text.slice(from, part.from),
-      mark(part, text.slice(part.from, part.to), renderSpans(text, part.from, part.to, part.parts, tagged), tagged),
+      mark(part, text.slice(part.from, part.to), renderSpans(text, part.from, part.to, part.parts, actions), actions),
     );
     from = part.to;
     if ((part.type === 'pre' || part.type === 'quote') && text[from] === '\n') from++; // A block ends its own line.
@@ -44,7 +47,7 @@ function mark(
   { type, value, from }: Span,
   text: string,
   inner: ComponentChildren,
-  tagged?: HashtagLink,
+  { tagged, onCommand }: TextActions,
 ): ComponentChildren {
   switch (type) {
     case 'username':
@@ -58,6 +61,14 @@ function mark(
         <a class="mention" href={tagged(text.slice(1))}>
           {inner}
         </a>
+      ) : (
+        inner
+      );
+    case 'command':
+      return onCommand && text.startsWith('/') ? (
+        <button class="mention" tabIndex={-1} onClick={() => onCommand(text)}>
+          {inner}
+        </button>
       ) : (
         inner
       );

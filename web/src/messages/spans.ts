@@ -12,23 +12,28 @@ export interface Span {
 }
 
 /**
- * spansOf returns the span tree for a text's entities, detected links and @usernames. A span that extends
- * past its parent is split in two.
+ * spansOf returns the span tree for a text's entities, detected links, @usernames and, optionally, bot commands.
+ * A span that extends past its parent is split in two.
  */
-export function spansOf({ text = '', entities = [] }: Text): Span[] {
+export function spansOf({ text = '', entities = [] }: Text, withCommands = false): Span[] {
   const marks = validSpans(text, entities);
   const taken = marks.filter((p) => ['link', 'mention', 'code', 'pre'].includes(p.type));
   const links = findLinks(text)
     .map(({ from, to, url }): Span => ({ from, to, type: 'link', value: url, parts: [] }))
     .filter((l) => !taken.some((p) => p.from < l.to && l.from < p.to));
-  const usernames = [...text.matchAll(username)]
-    .map((m): Span => ({ from: m.index, to: m.index + m[0].length, type: 'username', parts: [] }))
-    .filter((u) => ![...taken, ...links].some((p) => p.from < u.to && u.from < p.to));
-  return nest([...marks, ...links, ...usernames].sort(order), text.length);
+  const detect = (type: string, pattern: RegExp) =>
+    [...text.matchAll(pattern)]
+      .map((m): Span => ({ from: m.index, to: m.index + m[0].length, type, parts: [] }))
+      .filter((u) => ![...taken, ...links].some((p) => p.from < u.to && u.from < p.to));
+  const commands = withCommands ? detect('command', command) : [];
+  return nest([...marks, ...links, ...detect('username', username), ...commands].sort(order), text.length);
 }
 
 /** Matches the @username of a user or public chat, but not part of an email address or a path. */
 const username = /(?<![\w@/])@[a-z]\w{4,31}(?![\w@]|[./-]\w)/gi;
+
+/** Matches "/help" or "/help@shop_bot", but not part of a path, a fraction or an HTML tag. */
+const command = /(?<![\p{L}\d_/<>])\/\w{1,64}(@\w{3,32})?(?![\p{L}\d_/<>])/gu;
 
 /** nestEntities is like spansOf, without detected links. */
 export const nestEntities = ({ text = '', entities = [] }: Text) =>

@@ -10,7 +10,7 @@ import { Icon } from '../ui/icons.tsx';
 import { Lazy } from '../ui/lazy.tsx';
 import { Switch } from '../ui/rows.tsx';
 import { confirm, openSheet } from '../ui/sheet.tsx';
-import { isAssistant } from '../store/dialog.ts';
+import { isAssistant, isBot } from '../store/dialog.ts';
 import { enqueue } from '../store/outbox.ts';
 import { updateDialog, updatePeople, nameOf, person } from '../store/state.ts';
 import { scheduleSync } from '../store/sync.ts';
@@ -40,14 +40,20 @@ export function PersonActions({ id }: { id: string }) {
       {(trust.value.has(id) || isEncrypted(directWith(id)?.conversation_id)) && (
         <Lazy load={() => import('../encryption/details.tsx')} what="SafetyNumberRow" props={{ user: id }} quiet />
       )}
-      {!blocked && <Friendship id={id} />}
-      {!blocked && <FollowButton id={id} />}
-      <li>
-        <button class="wide" onClick={() => void openNaming(id)}>
-          <Icon name={contact_name ? 'write' : 'plus'} />
-          {contact_name ? strings.rename : strings.saveContact}
-        </button>
-      </li>
+      {isBot(id) ? (
+        <Lazy key={id} load={() => import('../bots/profile.tsx')} what="BotProfileRows" props={{ id }} quiet />
+      ) : (
+        <>
+          {!blocked && <Friendship id={id} />}
+          {!blocked && <FollowButton id={id} />}
+          <li>
+            <button class="wide" onClick={() => void openNaming(id)}>
+              <Icon name={contact_name ? 'write' : 'plus'} />
+              {contact_name ? strings.rename : strings.saveContact}
+            </button>
+          </li>
+        </>
+      )}
       <ReportRow user_id={id} conversation_id={sharedChatWith(id)} />
       <li>
         <button class={blocked ? 'wide' : 'bad'} onClick={() => (blocked ? unblock(id) : confirmBlock(id))}>

@@ -18,6 +18,7 @@ import { ProfileHeader } from '../profiles/person.tsx';
 import { usePresence, presenceLabel } from '../profiles/presence.ts';
 import { navigate, route, toPerson, toSettings } from '../route.ts';
 import { me, nameOf, person, type Person } from '../store/state.ts';
+import { isBot } from '../store/dialog.ts';
 import { language, formatNumber, t } from '../i18n/all.ts';
 import { hasAll, wordsOf } from '../i18n/search.ts';
 import { Activity } from './activity.tsx';
@@ -252,7 +253,7 @@ const Row = ({ person: p, here, says }: { person: Person; here: boolean; says?: 
       </span>
       <span>
         <span class="say cut" dir="auto">
-          {says ? says : p.blocked ? strings.isBlocked : presenceLabel(p.presence) || (p.username && `@${p.username}`)}
+          {says ? says : p.blocked ? strings.isBlocked : presenceLabel(p) || (p.username && `@${p.username}`)}
         </span>
       </span>
     </span>
@@ -296,7 +297,7 @@ function PersonDetails({ id }: { id: string }) {
                     onClick={() => void openDirect(id, commonGroups(id)[0]?.conversation_id)}
                   >
                     <Icon name="chats" small />
-                    {direct || p.may_write ? t.message : strings.sendMessageRequest}
+                    {direct || p.may_write || isBot(id) ? t.message : strings.sendMessageRequest}
                   </button>
                 )}
               </ProfileHeader>

@@ -12,6 +12,7 @@ import { PersonActions } from '../people/actions.tsx';
 import { strings } from '../people/strings.ts';
 import { navigate, route, toSettings } from '../route.ts';
 import { me, nameOf, ownName, person, type Person as Known } from '../store/state.ts';
+import { isBot } from '../store/dialog.ts';
 import { t } from '../i18n/all.ts';
 import { genderOf } from './gender.ts';
 import { usePresence, presenceLabel } from './presence.ts';
@@ -40,7 +41,7 @@ export function Person({ id }: { id: string }) {
               onClick={leave(() => void openDirect(id))}
             >
               <Icon name="chats" small />
-              {p.assistant ? t.ask : direct || p.may_write ? t.message : strings.sendMessageRequest}
+              {p.assistant ? t.ask : direct || p.may_write || isBot(id) ? t.message : strings.sendMessageRequest}
             </button>
           )}
         </ProfileHeader>
@@ -56,7 +57,7 @@ export function Person({ id }: { id: string }) {
 
 /** ProfileHeader renders the avatar, name and other fields of a user's card. */
 export function ProfileHeader({ person: p, children }: { person: Known; children?: ComponentChildren }) {
-  const there = presenceLabel(p.presence);
+  const there = presenceLabel(p);
   const name = nameOf(p);
   const mark = p.mark as BadgeKind | undefined;
   return (
@@ -97,7 +98,7 @@ export function ProfileHeader({ person: p, children }: { person: Known; children
         </p>
       )}
       {there && !p.assistant && <p class="chip">{there}</p>}
-      {!p.gone && !p.assistant && <FollowCounts person={p} />}
+      {!p.gone && !p.assistant && !isBot(p.user_id) && <FollowCounts person={p} />}
       {children}
     </div>
   );

@@ -3,10 +3,11 @@
 import { computed, effect } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { watchPerson, connected } from '../api/socket.ts';
-import type { PersonPresence } from '../api/types.gen.ts';
+import type { PersonItem } from '../api/types.gen.ts';
 import { isSecret } from '../encryption/state.ts';
 import { chats, dialog, person, setWatchedPerson, unwatchPerson } from '../store/state.ts';
 import { onEvent, fetchProfiles } from '../store/sync.ts';
+import { isBot } from '../store/dialog.ts';
 import { formatShortTime, t } from '../i18n/index.ts';
 
 /** Number of recent direct chats whose peers are subscribed to automatically. */
@@ -16,10 +17,11 @@ const most = 200;
 const followed = new Map<string, { via?: number; wrote?: boolean; leave: () => void }>();
 
 /**
- * presenceLabel returns a label such as "online" or "last seen recently", or an empty string if presence
- * is unknown.
+ * presenceLabel returns a label such as "online", "last seen recently" or "bot", or an empty string if
+ * presence is unknown.
  */
-export function presenceLabel(presence: PersonPresence | undefined): string {
+export function presenceLabel({ user_id, presence }: PersonItem): string {
+  if (isBot(user_id)) return t.marks.BOT;
   if (presence?.roughly) return t.roughly[presence.roughly];
   if (presence?.online) return connected.value ? presence.status || t.online : ''; // Online status is stale while disconnected.
   return presence?.last_seen ? t.lastSeen(formatShortTime(presence.last_seen)) : '';

@@ -3,6 +3,7 @@
 import type { ComponentType } from 'preact';
 import { useEffect } from 'preact/hooks';
 import { assistants, catalog } from '../assistant/catalog.ts';
+import { ownBots } from '../bots/own.ts';
 import { staffRoles, unreadCases } from '../cases/state.ts';
 import { deviceState } from '../encryption/state.ts';
 import { PersonAvatar } from '../ui/avatar.tsx';
@@ -39,6 +40,7 @@ const Notifications = () => <Lazy load={notifications} what="Notifications" />;
 const NotificationPreview = () => <Lazy load={notifications} what="NotificationPreview" quiet />;
 const InviteFriends = () => <Lazy load={() => import('../people/invite-friends.tsx')} what="InviteFriends" />;
 const AccountStatus = () => <Lazy load={() => import('../sanctions/status.tsx')} what="AccountStatus" />;
+const MyBots = () => <Lazy load={() => import('../bots/settings.tsx')} what="MyBots" />;
 const Help = () => <Lazy load={() => import('../cases/help.tsx')} what="Help" />;
 const Assistants = () => <Lazy load={() => import('../assistant/settings.tsx')} what="AssistantSettings" />;
 
@@ -59,6 +61,7 @@ const pages: Record<keyof typeof t.settingsPages, Page> = {
   },
   keys: { icon: 'keyboard', page: Shortcuts },
   assistants: { icon: 'ask', page: Assistants },
+  bots: { icon: 'bot', page: MyBots },
   invite: { icon: 'share', page: InviteFriends },
   status: { icon: 'flag', page: AccountStatus },
   help: { icon: 'chats', page: Help },
@@ -90,6 +93,7 @@ export function Settings() {
           )}
           {(Object.keys(pages) as Name[])
             .filter((p) => p !== 'profile' && (p !== 'assistants' || assistants().length || catalog.value?.agreed))
+            .filter((p) => p !== 'bots' || ownBots.value?.enabled || ownBots.value?.bots)
             .filter((p) => p !== 'encryption' || deviceState.value !== 'unavailable')
             .map((p) => (
               <a

@@ -3,16 +3,24 @@
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { call, connected, type ApiError } from '../api/socket.ts';
+import { loadBotStart } from '../bots/entry.ts';
 import { isSpambot } from '../sanctions/spambot.tsx';
 import { toChat, toPerson, toSettings } from '../route.ts';
 import { Icon } from '../ui/icons.tsx';
+import { Lazy } from '../ui/lazy.tsx';
 import { focusList, rovingTabIndex } from '../ui/keyboard.ts';
+import { isBot } from '../store/dialog.ts';
 import { t } from '../i18n/all.ts';
 import { PublicChatRow, usePublicChats } from './search.tsx';
 import { strings } from './strings.ts';
 
-export const PublicRoute = ({ username }: { username: string }) =>
-  username ? <UsernameRedirect key={username} username={username} /> : <Directory />;
+interface Props {
+  username: string;
+  start?: string; // The parameter of a bot's deep link.
+}
+
+export const PublicRoute = ({ username, start }: Props) =>
+  username ? <UsernameRedirect key={location.hash} username={username} start={start} /> : <Directory />;
 
 function Directory() {
   const typed = useSignal('');
@@ -68,7 +76,8 @@ function Directory() {
   );
 }
 
-function UsernameRedirect({ username }: { username: string }) {
+function UsernameRedirect({ username, start }: Props) {
+  const bot = useSignal('');
   const error = useSignal('');
   useEffect(() => {
     const here = location.hash;
@@ -76,13 +85,16 @@ function UsernameRedirect({ username }: { username: string }) {
     else if (connected.value)
       call('Profiles.Find', { username }).then(
         ({ conversation_id, user_id }) => {
-          if (location.hash === here) location.replace(conversation_id ? toChat(conversation_id) : toPerson(user_id));
+          if (isBot(user_id) && start !== undefined) bot.value = user_id!;
+          else if (location.hash === here)
+            location.replace(conversation_id ? toChat(conversation_id) : toPerson(user_id));
         },
         (no: ApiError) => {
           error.value = no.passing ? no.message : strings.notFound(username);
         },
       );
   }, [connected.value]);
+  if (bot.value) return <Lazy load={loadBotStart} what="BotDeepLink" props={{ id: bot.value, parameter: start! }} />;
   return (
     <section class="talk empty">
       {error.value && (

@@ -124,6 +124,12 @@ export const hasPosts = (dialog?: Dialog) => dialog?.info?.type === 'CHANNEL' ||
 /** isAssistant reports whether a user ID belongs to an AI assistant. The prefix is reserved. */
 export const isAssistant = (id = '') => id.startsWith('assistant~');
 
+/** isBot reports whether a user ID belongs to a bot. The prefix is reserved. */
+export const isBot = (id = '') => id.startsWith('bot~');
+
+/** botUsername returns the lowercase username that a bot's user ID contains. */
+export const botUsername = (id: string) => id.split('~')[1]!;
+
 export const isMuted = (dialog: Dialog, now = serverNow()) => (dialog.settings?.muted_until ?? 0) > now;
 
 /** moderates reports whether the user has a moderation right, through admin rank or a custom role. */

@@ -85,6 +85,8 @@ export const en = {
   noRoles: 'No roles yet.',
   lapsed: 'They had this role before leaving. Its restrictions still apply.',
   restrict: 'Restrict',
+  botHasAccess: 'has access to messages',
+  botHasNoAccess: 'has no access to messages',
   restricted: 'Restricted',
   restrictAsk: (name: string) => `Restrict ${name}`,
   restrictSays: 'Only this member and moderators can see the restriction. It still applies if they rejoin.',

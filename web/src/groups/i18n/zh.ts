@@ -84,6 +84,8 @@ export const zh: Strings = {
   noRoles: '暂无角色。',
   lapsed: '退出前持有此角色，其禁止项仍然有效。',
   restrict: '限制',
+  botHasAccess: '可以访问消息',
+  botHasNoAccess: '无法访问消息',
   restricted: '受限',
   restrictAsk: (name) => `限制${name}`,
   restrictSays: '仅本人和管理员可见，重新加入后仍然有效。',

@@ -68,6 +68,7 @@ export const en = {
     language: 'Language',
     storage: 'Storage',
     keys: 'Keyboard shortcuts',
+    bots: 'My bots',
     assistants: 'Assistants',
     terms: 'About your data',
   },

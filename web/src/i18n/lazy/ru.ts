@@ -58,6 +58,7 @@ export const ru: LazyStrings = {
     language: 'Язык',
     storage: 'Память',
     keys: 'Горячие клавиши',
+    bots: 'Мои боты',
     assistants: 'Ассистенты',
     terms: 'О ваших данных',
   },

@@ -49,6 +49,7 @@ export const zh: LazyStrings = {
     language: '语言',
     storage: '存储',
     keys: '快捷键',
+    bots: '我的机器人',
     assistants: '助手',
     terms: '关于你的数据',
   },

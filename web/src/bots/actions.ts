@@ -1,0 +1,24 @@
+// The actions of inline keyboard buttons.
+
+import type { KeyboardButton } from '../api/types.gen.ts';
+import { t } from '../i18n/all.ts';
+import { confirmLink } from '../messages/formatted.tsx';
+import { isSafeUrl } from '../messages/spans.ts';
+import type { Dialog } from '../store/dialog.ts';
+import type { Message } from '../store/log.ts';
+import { press, showAlert, showToast } from './callback.tsx';
+import { strings } from './strings.ts';
+
+/** activate runs a button's action. The button is busy until the promise settles, and shows any error in a toast. */
+export async function activate(button: KeyboardButton, dialog: Dialog, message: Message): Promise<void> {
+  if (button.url && isSafeUrl(button.url)) return confirmLink(button.url);
+  if (button.copy_text) return copy(button.text!, button.copy_text);
+  if (dialog.visitor) throw new Error(strings.joinFirst);
+  if (button.callback_data) return press(dialog.conversation_id!, message, button.callback_data);
+}
+
+async function copy(label: string, text: string) {
+  if (!navigator.clipboard) return showAlert(label, text); // The clipboard requires HTTPS.
+  await navigator.clipboard.writeText(text);
+  showToast(t.copied);
+}

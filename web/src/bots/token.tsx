@@ -1,0 +1,36 @@
+// Shows a new token. It is never stored on the device.
+
+import type { BotInfo } from '../api/types.gen.ts';
+import { Copy } from '../groups/link.tsx';
+import { t } from '../i18n/all.ts';
+import { CodeBlock } from '../messages/formatted.tsx';
+import { RowLabel } from '../ui/rows.tsx';
+import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
+import { strings } from './strings.ts';
+
+export const showToken = (bot: BotInfo, token: string) =>
+  openSheet(() => (
+    <Sheet title={`@${bot.username}`}>
+      <div class="form scroll bot-text">
+        <p>{strings.tokenHint}</p>
+        <ul class="rows">
+          <CopyRow name={strings.token} text={token} />
+          <CopyRow name={strings.apiAddress} text={location.origin} />
+        </ul>
+        <p class="small soft">{strings.apiAddressHint}</p>
+        <CodeBlock code={`curl ${location.origin}/bot${token}/getMe`} />
+        <footer class="ends">
+          <button class="button main" onClick={closeSheet}>
+            {t.understood}
+          </button>
+        </footer>
+      </div>
+    </Sheet>
+  ));
+
+export const CopyRow = ({ name, text }: { name: string; text: string }) => (
+  <li class="bot-text">
+    <RowLabel name={name} hint={text} />
+    <Copy text={text} />
+  </li>
+);
