@@ -37,6 +37,10 @@ type backlogEntry struct {
 	element *list.Element // nil if the connection is not in the backlog
 }
 
+// SetBuffered records how many bytes of a streamed request body the route holds in memory, so that they count
+// toward the limit for stalled clients until Conn.MarkBusy.
+func (x *Exchange) SetBuffered(bytes int) { x.Ctx.Conn().(*conn).setBacklog(bytes) }
+
 // setBacklog records how many bytes c has buffered, and evicts the oldest connections if the total exceeds
 // maxBacklog.
 func (c *conn) setBacklog(bytes int) {

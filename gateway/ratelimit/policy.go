@@ -25,6 +25,23 @@ var (
 			"The default allows search-as-you-type but slows down username enumeration."})
 )
 
+// Policy keys for the rate limits of the Bot API.
+var (
+	botRequestsPerMinute = policy.NewInt("bot_requests_per_minute", 12_000, policy.Setting[int]{Unit: "requests", Min: 0, Max: 6_000_000,
+		Profiles: map[string]int{"bench": 0},
+		About:    "limits each bot's calls of the Bot API, with bursts of up to a tenth of this number. Zero means no limit."})
+	BotMessagesPerSecond = policy.NewInt("bot_messages_per_second", 30, policy.Setting[int]{Unit: "messages", Min: 0, Max: 100_000,
+		Profiles: map[string]int{"bench": 0},
+		About:    "limits the messages that a bot sends to all chats together, after a burst of 100. Zero means no limit. The default matches Telegram."})
+	BotChatMessagesPerMinute = policy.NewInt("bot_chat_messages_per_minute", 60, policy.Setting[int]{Unit: "messages", Min: 0, Max: 100_000,
+		Profiles: map[string]int{"bench": 0},
+		About: "limits the messages that a bot sends to one user, and separately its edits in any one chat, after a burst of 20. " +
+			"Zero means no limit. The default matches Telegram."})
+	BotGroupMessagesPerMinute = policy.NewInt("bot_group_messages_per_minute", 20, policy.Setting[int]{Unit: "messages", Min: 0, Max: 100_000,
+		Profiles: map[string]int{"bench": 0},
+		About:    "limits the messages that a bot sends to one group or channel, after a burst of 20. Zero means no limit. The default matches Telegram."})
+)
+
 func checkBurst(p *policy.Policy, burst int) error {
 	if burst == 0 && RequestsPerMinute.Of(p) > 0 {
 		return errors.New("request_burst is 0; it must be at least 1 when requests_per_minute is set")

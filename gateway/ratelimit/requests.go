@@ -17,14 +17,17 @@ type User struct {
 	Number uint64
 }
 
-// keyBit is set in User.Number for server keys.
-const keyBit = 1 << 62
+// keyBit and botBit are set in User.Number for server keys and bots.
+const keyBit, botBit = 1 << 62, 1 << 59
 
 // UserOf returns the rate limit key for a caller. A server key has a single bucket, no matter which user
 // it acts as.
 func UserOf(c entity.Caller) User {
 	if key := c.Key(); key != "" {
 		return User{c.Tenant, keyBit | entity.UserNumber(c.Tenant, key)}
+	}
+	if entity.IsBot(c.User) {
+		return User{c.Tenant, botBit | c.Number}
 	}
 	return User{c.Tenant, c.Number}
 }
@@ -163,15 +166,22 @@ func (r *Requests) ChargeHidden(u User, events int, now time.Time) (wait time.Du
 	return r.hidden.Charge(u, hiddenRate, events, now)
 }
 
-// PerMinute returns the number of requests per minute allowed for a user or server key. Zero means
+// PerMinute returns the number of requests per minute allowed for a user, bot or server key. Zero means
 // unlimited.
 func PerMinute(u User, p *policy.Policy) int {
 	if u.Number&keyBit != 0 {
 		return keyRequestsPerMinute.Of(p)
 	}
+	if u.Number&botBit != 0 {
+		return botRequestsPerMinute.Of(p)
+	}
 	return RequestsPerMinute.Of(p)
 }
 
 func rateOf(u User, p *policy.Policy) Rate {
-	return Rate{Per(PerMinute(u, p), time.Minute).Each, RequestBurst.Of(p)}
+	perMinute, burst := PerMinute(u, p), RequestBurst.Of(p)
+	if u.Number&botBit != 0 {
+		burst = perMinute / 10
+	}
+	return Rate{Per(perMinute, time.Minute).Each, burst}
 }

@@ -20,6 +20,7 @@ type commandLine struct {
 	Dev   DevCmd   `cmd:"" help:"Run a development server with simulated users."`
 	Token TokenCmd `cmd:"" help:"Issue a user token. Run this on the server's machine."`
 	Key   KeyCmd   `cmd:"" help:"Manage server keys (API keys for your backend)."`
+	Bot   BotCmd   `cmd:"" help:"Create, list and delete bots, and issue their tokens."`
 	Feed  FeedCmd  `cmd:"" help:"Replay an IRC log into a group and verify the resulting history."`
 	Load  LoadCmd  `cmd:"" help:"Run load tests and verify message delivery."`
 

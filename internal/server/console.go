@@ -34,6 +34,7 @@ func (n *Node) openConsole(socket string) httpapi.Console {
 	maps.Copy(handlers, Operator{n}.tenantHandlers())
 	maps.Copy(handlers, Operator{n}.auditHandlers())
 	maps.Copy(handlers, Operator{n}.staffHandlers())
+	maps.Copy(handlers, Operator{n}.botHandlers())
 	return httpapi.Console{Files: web.Console(), Handlers: handlers, Now: monotonicNow}
 }
 

@@ -36,6 +36,7 @@ import (
 	"kith/internal/monitor"
 	"kith/internal/outbound"
 	"kith/internal/service/assistants"
+	"kith/internal/service/botapi"
 	"kith/internal/service/console"
 	"kith/internal/service/diagnostics"
 	"kith/internal/service/files"
@@ -92,6 +93,7 @@ type Node struct {
 	Socket       *socket.Server
 	HTTP         *httpapi.Server
 	SignIn       *signin.Service
+	Bots         *botapi.Service
 	translations *translate.Service
 	diagnostics  *diagnostics.Service
 	Verifier     *auth.Verifier

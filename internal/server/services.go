@@ -72,6 +72,7 @@ func (n *Node) listServices(clockRight bool) []service {
 		n.translationService(),
 		n.contentReviewService(),
 		n.previewService(),
+		n.botService(),
 		{Open: n.openErasures, Run: func() { n.purger.run(n.Draining, n.Host.Deletions) }},
 		{Run: n.cleanUpDeletedTenants},
 		{Open: func() error { return n.openHost(clockRight) }, Stop: n.stopHost, StopAt: stopHost},

@@ -178,7 +178,7 @@ func (fx *nginxFixture) testClientAddress(t *testing.T) {
 func (fx *nginxFixture) testLogs(t *testing.T) {
 	const secret = "topsecret"
 	fx.Close(t) // Failed requests also reach the error log.
-	for _, prefix := range []string{"/v1/files/ref?link=", "/calendar/", "/in/", "/?code="} {
+	for _, prefix := range []string{"/v1/files/ref?link=", "/calendar/", "/bot123:", "/file/bot123:", "/in/", "/?code="} {
 		req, err := http.NewRequest("GET", "http://"+fx.http+prefix+secret, nil)
 		must(t, err)
 		resp, err := fx.transport.RoundTrip(req)

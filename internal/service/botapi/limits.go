@@ -1,0 +1,87 @@
+package botapi
+
+import (
+	"net/netip"
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/gateway/ratelimit"
+)
+
+const (
+	// chatBurst is how many messages, and how many edits, a bot can send to one chat at once.
+	chatBurst = 20
+	// minBotBurst lets a bot answer a full batch of updates at once.
+	minBotBurst = 100
+)
+
+// limits holds the token buckets of all bots on this node.
+type limits struct {
+	failures     ratelimit.Buckets[netip.Prefix] // wrong tokens
+	messages     ratelimit.Buckets[entity.Ref]   // by bot
+	chatMessages ratelimit.Buckets[botChat]
+	chatEdits    ratelimit.Buckets[botChat]
+}
+
+type botChat struct {
+	bot          entity.Ref
+	conversation uint64
+}
+
+func newLimits() limits {
+	return limits{
+		failures: ratelimit.NewBuckets[netip.Prefix](), messages: ratelimit.NewBuckets[entity.Ref](),
+		chatMessages: ratelimit.NewBuckets[botChat](), chatEdits: ratelimit.NewBuckets[botChat](),
+	}
+}
+
+// takeRequest charges one request to the bot.
+func (r *request) takeRequest() error {
+	return rateError(r.Requests.Take(ratelimit.UserOf(r.bot.caller), r.bot.policy, r.Now()))
+}
+
+// takeMessage charges one message to the limits of the chat and of the bot, or to neither.
+func (r *request) takeMessage(chat chatRef) error {
+	perChat := ratelimit.BotGroupMessagesPerMinute
+	if chat.peer != nil {
+		perChat = ratelimit.BotChatMessagesPerMinute
+	}
+	key, rate, now := botChat{r.bot.caller.Ref(), chat.conversation}, chatRate(perChat.Of(r.bot.policy)), r.Now()
+	if wait := r.limits.chatMessages.Take(key, rate, now); wait > 0 {
+		return tooManyRequests(wait)
+	}
+	total := ratelimit.Per(ratelimit.BotMessagesPerSecond.Of(r.bot.policy), time.Second)
+	total.Burst = max(total.Burst, minBotBurst)
+	wait := r.limits.messages.Take(key.bot, total, now)
+	if wait > 0 {
+		r.limits.chatMessages.Refund(key, rate)
+	}
+	return rateError(wait)
+}
+
+// takeEdit charges one edit. Edits have their own bucket, so that a progress bar cannot block a reply.
+func (r *request) takeEdit(chat chatRef) error {
+	rate := chatRate(ratelimit.BotChatMessagesPerMinute.Of(r.bot.policy))
+	return rateError(r.limits.chatEdits.Take(botChat{r.bot.caller.Ref(), chat.conversation}, rate, r.Now()))
+}
+
+// takeLookup applies the rate limit of Profiles.Find to another way of learning that a username is taken.
+func (s *Service) takeLookup(caller entity.Caller, username string) error {
+	find := &entity.Call{Method: s.Registry.ByName("Profiles.Find"), Caller: caller, Req: &pb.FindNameRequest{Username: username}}
+	if refused := s.Requests.TakeLookup(find, s.Tenants.Policy(caller.Tenant), s.Now); refused != nil {
+		return refused
+	}
+	return nil
+}
+
+func chatRate(perMinute int) ratelimit.Rate {
+	return ratelimit.Rate{Each: ratelimit.Per(perMinute, time.Minute).Each, Burst: chatBurst}
+}
+
+func rateError(wait time.Duration) error {
+	if wait > 0 {
+		return tooManyRequests(wait)
+	}
+	return nil
+}

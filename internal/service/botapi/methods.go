@@ -1,0 +1,73 @@
+package botapi
+
+import "strings"
+
+// listMethods returns the supported methods.
+func listMethods() []*method {
+	return []*method{
+		// The bot and its commands.
+		newMethod("getMe", getMe),
+		newMethod("logOut", endSession),
+		newMethod("close", endSession),
+		newMethod("setMyCommands", setMyCommands),
+		newMethod("getMyCommands", getMyCommands),
+		newMethod("deleteMyCommands", deleteMyCommands),
+
+		// Updates.
+
+		// Text messages and keyboards.
+		newMethod("sendMessage", sendMessage),
+		newMethod("sendChatAction", sendChatAction),
+		newMethod("editMessageText", editMessageText),
+		newMethod("editMessageReplyMarkup", editMessageReplyMarkup),
+		newMethod("deleteMessage", deleteMessage),
+		newMethod("answerCallbackQuery", answerCallbackQuery),
+
+		// Files and other content.
+
+		// Chats and their members.
+
+		// Inline mode and drafts.
+
+		// Payments.
+	}
+}
+
+// A method is a method of the Bot API.
+type method struct {
+	name string
+	run  func(*request, *form) (result any, err error)
+}
+
+// newMethod binds a name to a handler. Params is a struct that form.decode can fill, and Result is encoded
+// as JSON.
+func newMethod[Params, Result any](name string, handle func(*request, *Params) (Result, error)) *method {
+	return &method{name, func(r *request, f *form) (any, error) {
+		var p Params
+		if err := f.decode(&p); err != nil {
+			return nil, err
+		}
+		f.values = nil // A long poll must not keep a large body in memory.
+		return handle(r, &p)
+	}}
+}
+
+func methodsByName() map[string]*method {
+	byName := map[string]*method{}
+	for _, m := range listMethods() {
+		byName[strings.ToLower(m.name)] = m
+	}
+	return byName
+}
+
+// noParams is the parameter struct of a method without parameters.
+type noParams struct{}
+
+func getMe(r *request, _ *noParams) (*Me, error) {
+	settings := r.bot.Info.GetSettings()
+	return &Me{User: r.bot.user(), CanJoinGroups: true, CanReadAllGroupMessages: settings.GetReadsMessages(), SupportsInlineQueries: settings.GetInline()}, nil
+}
+
+// endSession implements logOut and close, which move a bot between Telegram's servers. Kith keeps no
+// session for a bot, so there is nothing to end.
+func endSession(*request, *noParams) (bool, error) { return true, nil }

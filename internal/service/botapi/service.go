@@ -1,0 +1,81 @@
+// Package botapi serves a subset of the Telegram Bot API, https://core.telegram.org/bots/api.
+//
+// It only translates. Each method calls native methods as the bot, so the features enforce all rules,
+// including privacy mode. A request takes these steps:
+//
+//	auth.go      the token selects the bot
+//	body.go      the query string and body become a form
+//	methods.go   the method's name selects a handler
+//	params.go    the form fills the handler's parameter struct
+//	render.go    native chats, users and messages become the types in types.go
+//	errors.go    a native error becomes Telegram's code and description
+package botapi
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/valyala/fasthttp"
+
+	"kith/actors/entity"
+	"kith/actors/invoke"
+	"kith/actors/tenancy"
+	"kith/gateway/httpapi"
+	"kith/gateway/ratelimit"
+	"kith/internal/outbound"
+	"kith/internal/service/files"
+)
+
+// Deps are the dependencies of a Service.
+type Deps struct {
+	Registry *entity.Registry
+	Node     invoke.Submitter
+	Tenants  *tenancy.Registry
+	Files    *files.Service
+	Pool     *outbound.Pool
+	Requests *ratelimit.Requests
+	Now      func() time.Time // the clock for rate limits
+	Log      *slog.Logger
+	Metrics  prometheus.Registerer
+}
+
+// Service serves the Bot API and issues bot tokens. It is safe for concurrent use.
+type Service struct {
+	Deps
+	methods map[string]*method // by lowercase name
+	metrics *metrics
+	limits  limits
+	tokens  *ratelimit.Cache[tokenKey, tokenState]
+	spooled spoolBudget
+
+	ctx  context.Context // canceled by Stop
+	stop context.CancelCauseFunc
+}
+
+// New returns a Service.
+func New(deps Deps) (*Service, error) {
+	m, err := newMetrics(deps.Metrics)
+	if err != nil {
+		return nil, err
+	}
+	s := &Service{Deps: deps, methods: methodsByName(), metrics: m, limits: newLimits()}
+	s.tokens = ratelimit.NewCache[tokenKey, tokenState](maxKnownTokens)
+	s.ctx, s.stop = context.WithCancelCause(context.Background())
+	return s, nil
+}
+
+// Mount adds the Bot API and the BotTokens methods to h.
+func (s *Service) Mount(h *httpapi.Server) error {
+	return errors.Join(h.Handle(s, "BotTokens"), h.Mount(
+		httpapi.Route{
+			Path: "/bot{token}/{method...}", Name: "bot_api", Methods: []string{fasthttp.MethodGet, fasthttp.MethodPost},
+			Serve: s.serveMethod, WriteError: writeError,
+		},
+	))
+}
+
+// Stop ends the requests that are waiting.
+func (s *Service) Stop() { s.stop(entity.ErrServerStopping) }

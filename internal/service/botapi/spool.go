@@ -1,0 +1,112 @@
+package botapi
+
+import (
+	"cmp"
+	"io"
+	"net/http"
+	"os"
+	"sync"
+	"time"
+
+	"kith/actors/entity"
+)
+
+// Spools reserve disk space in blocks. Each takes at least one, so the limits also bound the open files.
+const (
+	spoolBlockBytes     = 4 << 20
+	maxSpoolBlocks      = 256 // for the node
+	maxOwnerSpoolBlocks = 48  // for all bots of one user, or for one bot of the operator
+)
+
+var errCannotSpool = newError(http.StatusInsufficientStorage, "the server cannot store files now")
+
+// A spool is a temporary file for the uploads of one request. They cannot go directly to the file service,
+// because it needs their sizes first, and because the other parameters may follow them.
+type spool struct {
+	file   *os.File
+	size   int64
+	budget *spoolBudget
+	owner  entity.Ref
+	blocks int64 // reserved in budget
+}
+
+func (r *request) newSpool() (*spool, error) {
+	s := &spool{budget: &r.spooled, owner: entity.User(r.bot.caller.Tenant, cmp.Or(r.bot.OwnerId, r.bot.Info.BotId))}
+	err := s.reserve(1)
+	if err != nil {
+		return nil, err
+	}
+	if s.file, err = r.Files.CreateTemp(maxUploadBytes); err != nil {
+		s.budget.release(s.owner, s.blocks)
+		return nil, errCannotSpool
+	}
+	return s, nil
+}
+
+// add copies a file into the spool, and returns a reader of the copy.
+func (s *spool) add(content io.Reader) (*io.SectionReader, error) {
+	start := s.size
+	n, err := io.Copy(s, content)
+	return io.NewSectionReader(s.file, start, n), err
+}
+
+// Write implements io.Writer.
+func (s *spool) Write(p []byte) (int, error) {
+	if err := s.reserve(s.size + int64(len(p))); err != nil {
+		return 0, err
+	}
+	n, err := s.file.Write(p)
+	s.size += int64(n)
+	if err != nil {
+		return n, errCannotSpool
+	}
+	return n, nil
+}
+
+// reserve lets the spool grow to size bytes.
+func (s *spool) reserve(size int64) error {
+	if size > maxUploadBytes {
+		return errTooLarge
+	}
+	for ; s.blocks*spoolBlockBytes < size; s.blocks++ {
+		if !s.budget.take(s.owner) {
+			return tooManyRequests(time.Second)
+		}
+	}
+	return nil
+}
+
+func (s *spool) close() {
+	_ = s.file.Close() // The content is no longer needed.
+	s.budget.release(s.owner, s.blocks)
+}
+
+// A spoolBudget counts the blocks that spools have reserved.
+type spoolBudget struct {
+	mu      sync.Mutex // guards the fields below
+	total   int64
+	byOwner map[entity.Ref]int64
+}
+
+func (b *spoolBudget) take(owner entity.Ref) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.total == maxSpoolBlocks || b.byOwner[owner] == maxOwnerSpoolBlocks {
+		return false
+	}
+	if b.byOwner == nil {
+		b.byOwner = map[entity.Ref]int64{}
+	}
+	b.total++
+	b.byOwner[owner]++
+	return true
+}
+
+func (b *spoolBudget) release(owner entity.Ref, blocks int64) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.total -= blocks
+	if b.byOwner[owner] -= blocks; b.byOwner[owner] == 0 {
+		delete(b.byOwner, owner)
+	}
+}
