@@ -7,7 +7,6 @@ import (
 	"math"
 	"net/http"
 	"slices"
-	"strconv"
 	"time"
 
 	"kith/actors/entity"
@@ -115,9 +114,6 @@ func translateError(err error) *apiError {
 		return e
 	}
 	switch {
-	case native.Reason == "slow_mode_wait":
-		seconds, _ := strconv.Atoi(native.Params["seconds"]) // Zero becomes the minimum wait.
-		return tooManyRequests(time.Duration(seconds) * time.Second)
 	case native.Code == entity.Exhausted, native.Code == entity.Overloaded: // The call had no effect, so a retry is safe.
 		return tooManyRequests(time.Second)
 	case native.Code.HTTP() >= http.StatusInternalServerError:

@@ -51,7 +51,7 @@ func (r *request) newView(batch *pb.BotReadBatchResponse) *view {
 
 func renderUser(u *pb.BotUser) *User {
 	return &User{
-		ID: int64(u.Number), IsBot: entity.IsBot(u.UserId) || entity.IsAssistant(u.UserId),
+		ID: int64(u.Number), IsBot: entity.IsAutomated(u.UserId),
 		FirstName: cmp.Or(u.FirstName, "User"), LastName: u.LastName, Username: u.Username,
 	}
 }

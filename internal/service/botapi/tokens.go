@@ -7,6 +7,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/trust"
 	"kith/gateway/httpapi"
 )
 
@@ -14,6 +15,9 @@ import (
 func (s *Service) Answer(from *httpapi.RequestInfo, req proto.Message) (proto.Message, error) {
 	switch req := req.(type) {
 	case *pb.CreateBotRequest:
+		if from.Caller.Limited {
+			return nil, trust.ErrAccountLimited
+		}
 		if err := s.takeLookup(from.Caller, req.Username); err != nil {
 			return nil, err
 		}

@@ -1,0 +1,74 @@
+package botapi
+
+import (
+	"errors"
+	"io"
+	"os"
+	"strings"
+	"testing"
+
+	"kith/actors/entity"
+)
+
+func newTestForm(t *testing.T, budget *spoolBudget, owner uint64) *form {
+	f := (&request{}).newForm()
+	f.newSpool = func() (*spool, error) {
+		file, err := os.CreateTemp(t.TempDir(), "")
+		return &spool{file: file, budget: budget, owner: entity.Ref{ID: owner}}, err
+	}
+	return f
+}
+
+func TestForm_ReadsFilesWithAnyName(t *testing.T) {
+	for header, want := range map[string]string{
+		`filename="a;b.txt"`: "a;b.txt", `filename=a b.txt`: "a b.txt", `filename=отчёт(1).pdf`: "отчёт(1).pdf",
+		`filename="%D1%8F.txt"`: "я.txt", `filename*=utf-8''%D1%8F.txt`: "я.txt", `filename="100%"`: "100%", `filename=""`: "",
+	} {
+		const part = "\r\n--B\r\ncontent-disposition:form-data;"
+		body := part + "name=media\r\n\r\n" + `[{"media":"attach://x"},{"media":"id"}]` +
+			part + `name="x";` + header + "\r\n\r\nfirst" + part + "name=photo;filename=b\r\n\r\nsecond\r\n--B--"
+		var p struct {
+			Photo inputFile `json:"photo"`
+			Media []struct {
+				Media inputFile `json:"media"`
+			} `json:"media"`
+		}
+		f := newTestForm(t, &spoolBudget{}, 1)
+		defer f.close()
+		if err := errors.Join(f.readBytes("multipart/form-data; boundary=B", []byte(body)), f.decode(&p)); err != nil {
+			t.Fatalf("%s: %v", header, err)
+		}
+		attached := p.Media[0].Media.upload
+		content, err := io.ReadAll(io.MultiReader(p.Photo.upload, attached))
+		if err != nil || string(content) != "secondfirst" || attached.name != want || p.Media[1].Media.ref != "id" {
+			t.Errorf("%s: name = %q, content = %q (%v); want %q, secondfirst", header, attached.name, content, err, want)
+		}
+	}
+}
+
+func TestSpool_LimitsEachOwner(t *testing.T) {
+	var budget spoolBudget
+	var open []*form
+	upload := func(owner uint64) error {
+		f := newTestForm(t, &budget, owner)
+		open = append(open, f)
+		return f.read("multipart/form-data; boundary=B", strings.NewReader("--B\r\nContent-Disposition: form-data; name=a; filename=a\r\n\r\na\r\n--B--"))
+	}
+	for i := range maxOwnerSpoolBlocks + 1 {
+		if err := upload(1); (err != nil) != (i == maxOwnerSpoolBlocks) {
+			t.Fatalf("upload %d: error = %v", i, err)
+		}
+	}
+	if err := upload(2); err != nil {
+		t.Errorf("another owner's upload: %v", err)
+	}
+	if err := open[0].spool.reserve(maxUploadBytes + 1); !errors.Is(err, errTooLarge) {
+		t.Errorf("a large upload: error = %v, want %v", err, errTooLarge)
+	}
+	for _, f := range open {
+		f.close()
+	}
+	if budget.total != 0 || len(budget.byOwner) != 0 {
+		t.Errorf("after closing, %d blocks of %d owners are reserved, want none", budget.total, len(budget.byOwner))
+	}
+}

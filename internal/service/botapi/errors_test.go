@@ -1,0 +1,18 @@
+package botapi
+
+import (
+	"slices"
+	"testing"
+
+	"kith/actors/entity"
+	_ "kith/actors/feature" // Declares the native errors.
+)
+
+func TestErrors_TranslateExistingReasons(t *testing.T) {
+	defined := entity.DefinedErrors()
+	for reason := range errorsByReason {
+		if !slices.ContainsFunc(defined, func(e *entity.Error) bool { return e.Reason == reason }) {
+			t.Errorf("no native error has the reason %q", reason)
+		}
+	}
+}
