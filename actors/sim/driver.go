@@ -71,7 +71,7 @@ func (d *driver) next() *entity.Call {
 		{100, d.planNearby}, {50, d.planPlace}, {100, d.planAuthorActions}, {200, d.planAdminActions}, {40, d.planUpload}, {1, d.planUploadSteps},
 		{150, d.planRoom}, {50, d.planRestriction}, {120, d.planJoinRequests}, {80, d.planLiveLocation}, {1, d.planLiveMoves},
 		{80, d.planTribe}, {50, d.planPosts}, {40, d.planComments}, {100, d.planTribeAdmin}, {15, d.planCaseDecisions}, {150, d.planPushRegistration}, {300, d.planDiscovery},
-		{500, d.planObjection}, {500, d.planHold},
+		{500, d.planObjection}, {500, d.planHold}, {600, d.planPurchase},
 		{70, d.planPublicChat}, {25, d.planMeetup}, {4, d.planRSVPs},
 		{300, d.planServiceMessage}, {50, d.planQuestion}, {300, d.planAppeal}, {1, d.planAnswer}, {60, d.planModelRead},
 		{200, d.planEncryptedGroup}, {200, d.planMailbox}, {300, d.planChannel},

@@ -46,3 +46,16 @@ type Bot struct {
 	BotIdentity
 	BotOptions
 }
+
+// A BotPaymentsRequest is the body of POST /admin/bots/payments.
+type BotPaymentsRequest struct {
+	BotRequest
+	Key           string `json:"key"` // empty to disconnect the provider
+	WebhookSecret string `json:"webhook_secret"`
+}
+
+// BotPayments is the response of POST /admin/bots/payments.
+type BotPayments struct {
+	ProviderToken string `json:"provider_token"`
+	WebhookURL    string `json:"webhook_url"`
+}

@@ -18,6 +18,7 @@ type BotCmd struct {
 	Create BotCreateCmd `cmd:"" help:"Create a bot, and print its token. The token is shown only once."`
 	Token  BotTokenCmd  `cmd:"" help:"Print a new token for a bot, and revoke the old one."`
 	List   BotListCmd   `cmd:"" help:"List all bots, including those that users have created."`
+	Payments BotPaymentsCmd `cmd:"" help:"Connect a bot to a Stripe account, and print its provider token."`
 	Delete BotDeleteCmd `cmd:"" help:"Permanently delete a bot."`
 }
 

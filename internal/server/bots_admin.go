@@ -14,6 +14,7 @@ func (o Operator) botHandlers() map[string]httpapi.ConsoleHandler {
 		"bots":        httpapi.JSONHandler(o.listBots),
 		"bots/create": httpapi.JSONHandler(o.createBot),
 		"bots/token":  httpapi.JSONHandler(o.rotateBotToken),
+		"bots/payments": httpapi.JSONHandler(o.setBotPayments),
 		"bots/delete": httpapi.JSONHandler(o.deleteBot),
 	}
 }
@@ -73,6 +74,15 @@ func (o Operator) rotateBotToken(operator string, req httpapi.BotRequest) (none 
 	}
 	token, err := o.Bots.RotateToken(manager, bot.BotId)
 	return botIdentity(manager.Tenant, bot, token), err
+}
+
+func (o Operator) setBotPayments(operator string, req httpapi.BotPaymentsRequest) (none httpapi.BotPayments, err error) {
+	manager, bot, err := o.beginBotAction(operator, "bot.payments", req.BotRequest)
+	if err != nil {
+		return none, err
+	}
+	info, err := operatorCall[*pb.PaymentProviderInfo](o, manager, &pb.SetPaymentProviderRequest{BotId: bot.BotId, Key: req.Key, WebhookSecret: req.WebhookSecret})
+	return httpapi.BotPayments{ProviderToken: info.GetToken(), WebhookURL: o.baseURL(manager.Tenant) + info.GetWebhookPath()}, err
 }
 
 func (o Operator) deleteBot(operator string, req httpapi.BotRequest) (none httpapi.BotIdentity, err error) {

@@ -46,6 +46,7 @@ import './text.test.mjs';
 import './accessibility.test.mjs';
 import './message-actions.test.mjs';
 import './profiles.test.mjs';
+import './payments.test.mjs';
 import './people.test.mjs';
 import './modes.test.mjs';
 import './translate.test.mjs';

@@ -99,6 +99,9 @@ var errorsByReason = map[string]*apiError{
 	// Inline mode.
 
 	// Payments.
+	"payment_provider_invalid": badRequest("PAYMENT_PROVIDER_INVALID"),
+	"invalid_currency": badRequest("CURRENCY_INVALID"),
+	"invalid_total_amount": errInvalidTotal,
 }
 
 // translateError returns any error in Telegram's format.

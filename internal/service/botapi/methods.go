@@ -30,6 +30,9 @@ func listMethods() []*method {
 		// Inline mode and drafts.
 
 		// Payments.
+		newMethod("sendInvoice", sendInvoice),
+		newMethod("answerShippingQuery", answerShippingQuery),
+		newMethod("answerPreCheckoutQuery", answerPreCheckoutQuery),
 	}
 }
 

@@ -131,6 +131,8 @@ func (v *view) renderContent(out *Message, conversation uint64, m *pb.BotMessage
 	switch content := m.Sent.Content.Type.(type) {
 	case *pb.Content_Text:
 		out.Text, out.Entities = content.Text.GetText(), v.entities(content.Text.GetText(), content.Text.GetEntities())
+	case *pb.Content_Invoice:
+		out.Invoice = renderInvoice(content.Invoice)
 	case *pb.Content_Link:
 		out.Text, out.Entities = content.Link.GetUrl(), v.entities(content.Link.GetUrl(), nil)
 	}

@@ -30,6 +30,9 @@ var updateRenderers = map[pb.BotUpdate_Kind]updateRenderer{
 	// Inline mode.
 
 	// Payments.
+	pb.BotUpdate_SHIPPING_QUERY: renderOrderUpdate,
+	pb.BotUpdate_PRE_CHECKOUT_QUERY: renderOrderUpdate,
+	pb.BotUpdate_SUCCESSFUL_PAYMENT: renderOrderUpdate,
 }
 
 // renderUpdates renders queued updates with one read. The result has an element for each, which is nil if

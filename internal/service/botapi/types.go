@@ -19,6 +19,8 @@ type Update struct {
 	// Inline mode.
 
 	// Payments.
+	ShippingQuery *ShippingQuery `json:"shipping_query,omitempty"`
+	PreCheckoutQuery *PreCheckoutQuery `json:"pre_checkout_query,omitempty"`
 }
 
 // A User is a person or a bot.
@@ -71,6 +73,8 @@ type Message struct {
 	// Files and other content.
 
 	// Payments.
+	Invoice *Invoice `json:"invoice,omitempty"`
+	SuccessfulPayment *SuccessfulPayment `json:"successful_payment,omitempty"`
 }
 
 // A MessageOrigin describes the original of a forwarded message.

@@ -14,6 +14,10 @@ export async function activate(button: KeyboardButton, dialog: Dialog, message: 
   if (button.url && isSafeUrl(button.url)) return confirmLink(button.url);
   if (button.copy_text) return copy(button.text!, button.copy_text);
   if (dialog.visitor) throw new Error(strings.joinFirst);
+  if (button.pay) {
+    const { openCheckout } = await import('../payments/checkout.tsx');
+    return openCheckout({ conversation_id: dialog.conversation_id, seq: message.seq });
+  }
   if (button.callback_data) return press(dialog.conversation_id!, message, button.callback_data);
 }
 

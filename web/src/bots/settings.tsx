@@ -5,6 +5,7 @@ import { useEffect } from 'preact/hooks';
 import { httpCall } from '../api/http.ts';
 import type { BotInfo } from '../api/types.gen.ts';
 import { openDirect } from '../dialogs/direct.ts';
+import { ProviderSetting } from '../payments/provider.tsx';
 import { toUsername } from '../route.ts';
 import { PersonAvatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
@@ -79,6 +80,7 @@ function BotPage({ bot, back }: { bot: BotInfo; back: () => void }) {
         <CopyRow name={strings.apiAddress} text={location.origin} />
         <Row icon="chats" name={strings.openChat} act={() => openDirect(bot_id)} />
         <Row icon="write" name={strings.editBot} act={() => openSheet(() => <BotForm bot={bot} />)} />
+        <ProviderSetting bot_id={bot_id} />
         <Row icon="key" name={strings.newToken} act={rotate} />
         <Row icon="bin" name={strings.deleteBot} act={remove} bad />
       </Rows>

@@ -19,6 +19,9 @@ export function extractText(c: Content) {
       c.sticker?.emoji,
       c.location?.name,
       c.contact?.name,
+      c.invoice?.title,
+      c.invoice?.description,
+      c.payment_receipt?.title,
       c.custom?.data,
     ]),
     // Escape invisible format characters, because a bidi override could disguise a URL.

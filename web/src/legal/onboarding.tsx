@@ -12,6 +12,7 @@ import { language, formatDateTime, t } from '../i18n/all.ts';
 import { Lazy } from '../ui/lazy.tsx';
 import { DataExportOverHttp } from './data-export.tsx';
 import { AcceptTerms } from './terms.tsx';
+import { countries } from '../i18n/countries.ts';
 import { strings } from './strings.ts';
 
 /** A required step, with the data for its screen. */
@@ -161,20 +162,6 @@ export function RequiredSteps() {
       </button>
     </>
   );
-}
-
-/** countries returns [code, localized name] for every country that the browser knows, sorted by name. */
-function countries() {
-  const names = new Intl.DisplayNames(language.value, { type: 'region', fallback: 'none' });
-  const letters = [...'ABCDEFGHIJKLMNOPQRSTUVWXYZ'];
-  return letters
-    .flatMap((a) => letters.map((b) => a + b))
-    .filter(
-      (code) =>
-        names.of(code) && new Intl.Locale(`und-${code}`).region === code && !/^(EU|EZ|UN|QO|X[AB]|ZZ)$/.test(code),
-    ) // Exclude obsolete codes and groupings such as the EU.
-    .map((code) => [code, names.of(code)!] as const)
-    .sort((a, b) => a[1].localeCompare(b[1], language.value));
 }
 
 function Age({ country, declare }: { country: boolean; declare: (birth: string, country: string) => void }) {

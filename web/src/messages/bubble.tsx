@@ -118,6 +118,10 @@ export function Bubble({ dialog: d, message, named, read }: BubbleProps) {
             quiet
           />
         </div>
+      ) : body.content.invoice || body.content.payment_receipt ? (
+        <div class="located">
+          <Lazy load={() => import('../payments/message.tsx')} what="PaymentMessage" props={{ dialog: d, message }} quiet />
+        </div>
       ) : body.content.link ? (
         <LinkCard
           link={trusted ? body.content.link : { url: body.content.link.url }}

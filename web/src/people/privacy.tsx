@@ -28,6 +28,7 @@ import {
 import { guardian, Guardian, useWards, Wards } from '../legal/guardian.tsx';
 import { strings as ofRights } from '../legal/strings.ts';
 import { FrequentSetting } from '../search/frequent.tsx';
+import { PaymentDataSetting } from '../payments/saved.tsx';
 import { nameOf, person } from '../store/state.ts';
 import { strings } from './strings.ts';
 
@@ -90,6 +91,7 @@ export function Privacy() {
       <h2>{strings.beyond}</h2>
       <Rows>
         <PreviewSetting />
+        <PaymentDataSetting />
         <li>
           <a href={`/processors?tenant=${session()?.tenant}&language=${language.value}`} target="_blank" rel="noopener">
             <RowLabel name={strings.processors} hint={strings.processorsWhat} />

@@ -74,6 +74,7 @@ export const en = {
     'activity.watch': 'Watched activity, without content',
     'messages.read': 'Read new messages',
     'bot.create': 'Created a bot',
+    'bot.payments': 'Changed a bot’s payment provider',
     'bot.token': 'Replaced a bot’s token',
     'bot.delete': 'Deleted a bot',
     'key.create': 'Created a server key',

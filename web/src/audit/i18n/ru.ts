@@ -75,6 +75,7 @@ export const ru: Strings = {
     'activity.watch': 'Просмотрена активность без содержимого',
     'messages.read': 'Прочитаны новые сообщения',
     'bot.create': 'Создан бот',
+    'bot.payments': 'Изменён платёжный провайдер бота',
     'bot.token': 'Токен бота заменён',
     'bot.delete': 'Бот удалён',
     'key.create': 'Создан серверный ключ',

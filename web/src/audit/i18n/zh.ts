@@ -74,6 +74,7 @@ export const zh: Strings = {
     'activity.watch': '查看了动态（不含内容）',
     'messages.read': '读取了新消息',
     'bot.create': '创建了机器人',
+    'bot.payments': '更改了机器人的支付服务商',
     'bot.token': '更换了机器人令牌',
     'bot.delete': '删除了机器人',
     'key.create': '创建了服务器密钥',

@@ -1,0 +1,44 @@
+// Parts of the payment forms.
+
+import type { ComponentChildren } from 'preact';
+import type { OrderInfo } from '../api/types.gen.ts';
+import './payments.css';
+
+interface FieldProps {
+  label: string;
+  value?: string;
+  set: (value: string) => void;
+  autocomplete: string;
+  type?: 'text' | 'tel' | 'email' | 'password';
+  optional?: boolean;
+}
+
+export const Field = ({ label, value = '', set, optional, ...input }: FieldProps) => (
+  <label class="payment-field">
+    <span class="small soft">{label}</span>
+    <span class="field">
+      <input {...input} dir="auto" required={!optional} value={value} onInput={(e) => set(e.currentTarget.value)} />
+    </span>
+  </label>
+);
+
+/** Footer shows a form's error above its buttons. */
+export const Footer = ({ error, children }: { error?: string; children: ComponentChildren }) => (
+  <>
+    <p class="small wrong" role="alert">
+      {error}
+    </p>
+    <footer class="ends">{children}</footer>
+  </>
+);
+
+/** withPlus restores the plus sign of a saved phone number. */
+export const withPlus = (info: OrderInfo = {}): OrderInfo => ({
+  ...info,
+  phone_number: info.phone_number && `+${info.phone_number}`,
+});
+
+export const formatDetails = ({ name, phone_number, email, shipping_address: a = {} }: OrderInfo) =>
+  [name, a.street_line1, a.street_line2, a.city, a.state, a.post_code, a.country_code, phone_number, email]
+    .filter(Boolean)
+    .join(', ');

@@ -1,0 +1,68 @@
+// Settings > My bots > Payments: connects a bot to its owner's Stripe account.
+
+import { type Signal, useSignal } from '@preact/signals';
+import { useEffect } from 'preact/hooks';
+import { call } from '../api/socket.ts';
+import type { PaymentProviderInfo, SetPaymentProviderRequest } from '../api/types.gen.ts';
+import { showError } from '../bots/callback.tsx';
+import { Row } from '../bots/row.tsx';
+import { CopyRow } from '../bots/token.tsx';
+import { openSheet, Sheet } from '../ui/sheet.tsx';
+import { Field, Footer } from './fields.tsx';
+import { useAction } from './hooks.ts';
+import { strings } from './strings.ts';
+
+export function ProviderSetting({ bot_id }: { bot_id: string }) {
+  const info = useSignal<PaymentProviderInfo>({});
+  useEffect(() => {
+    call('Payments.GetProvider', { bot_id }).then((reply) => {
+      info.value = reply;
+    }, showError);
+  }, [bot_id]);
+  if (!info.value.enabled && !info.value.connected) return null;
+  return <Row icon="box" name={strings.payments} act={() => openSheet(() => <Provider bot_id={bot_id} info={info} />)} />;
+}
+
+function Provider({ bot_id, info }: { bot_id: string; info: Signal<PaymentProviderInfo> }) {
+  const secrets = useSignal<SetPaymentProviderRequest>({});
+  const { busy, error, run } = useAction();
+  const store = (request: SetPaymentProviderRequest) =>
+    run(async () => {
+      info.value = await call('Payments.SetProvider', { ...request, bot_id });
+      secrets.value = {};
+    });
+  const bind = (key: 'key' | 'webhook_secret') => ({
+    value: secrets.value[key],
+    set(text: string) {
+      secrets.value = { ...secrets.value, [key]: text.trim() };
+    },
+  });
+  const { connected, test, token, webhook_path } = info.value;
+  return (
+    <Sheet title={strings.payments}>
+      <form class="form scroll payment-form" onSubmit={store(secrets.value)}>
+        <p role="status">
+          {connected ? (test ? strings.connectedTest : strings.connectedLive) : strings.connectHint}
+          {token && !connected && ` ${strings.fakeHint}`}
+        </p>
+        <ul class="rows">
+          {token && <CopyRow name={strings.providerToken} text={token} />}
+          <CopyRow name={strings.webhookUrl} text={location.origin + webhook_path} />
+        </ul>
+        <Field label={strings.apiKey} type="password" autocomplete="new-password" {...bind('key')} />
+        <Field label={strings.webhookSecret} type="password" autocomplete="new-password" optional {...bind('webhook_secret')} />
+        <p class="small soft">{strings.keyHint}</p>
+        <Footer error={error}>
+          {connected && (
+            <button type="button" class="button bad" disabled={busy} onClick={store({})}>
+              {strings.disconnect}
+            </button>
+          )}
+          <button class="button main" disabled={busy}>
+            {connected ? strings.replaceKey : strings.connect}
+          </button>
+        </Footer>
+      </form>
+    </Sheet>
+  );
+}
