@@ -28,7 +28,7 @@ func rankLevel(info *pb.Conversation, m *pb.Member) int {
 		return levelOwner
 	case m.GetRole() == pb.Role_ADMIN:
 		return levelAdmin
-	case isCurrent(m) && granted(info, m)&ModeratorRights != 0:
+	case isCurrent(m) && GrantedRights(info, m)&ModeratorRights != 0:
 		return levelModerator
 	}
 	return levelMember
@@ -103,7 +103,7 @@ func NotifyRightsChanged(tx *entity.Tx, m *pb.Member) {
 // member's rank and the conversation's permissions.
 func CustomRights(v entity.Viewer, m *pb.Member) *pb.MemberRights {
 	rights, restriction := RightsOf(v, m), RestrictionOf(v, m)
-	if rights == rankRights(Of(v).GetPermissions(), m.Role)|defaultRights && restriction == nil {
+	if rights == RankRights(Of(v).GetPermissions(), m.Role)|defaultRights && restriction == nil {
 		return nil
 	}
 	return &pb.MemberRights{Rights: rights.List(), Restriction: restriction}
@@ -132,11 +132,11 @@ func RequireGrantable(v entity.Viewer, me *pb.Member, rights Rights) error {
 // RequirePermissionChange returns an error unless me may replace the conversation's permissions with to.
 func RequirePermissionChange(v entity.Viewer, me *pb.Member, to *pb.Permissions) error {
 	from := Of(v).GetPermissions()
-	ofAdmins := rankRights(from, pb.Role_ADMIN) ^ rankRights(to, pb.Role_ADMIN)
+	ofAdmins := RankRights(from, pb.Role_ADMIN) ^ RankRights(to, pb.Role_ADMIN)
 	if ofAdmins != 0 && rankLevel(Of(v), me) < levelAdmin {
 		return errAdminPermissionsRequireAdmin
 	}
-	return RequireGrantable(v, me, ofAdmins|(rankRights(from, pb.Role_MEMBER)^rankRights(to, pb.Role_MEMBER)))
+	return RequireGrantable(v, me, ofAdmins|(RankRights(from, pb.Role_MEMBER)^RankRights(to, pb.Role_MEMBER)))
 }
 
 // ValidRights converts a client-supplied list to a set. It returns an error if the list contains an

@@ -110,9 +110,9 @@ func RequireRight(v entity.Viewer, m *pb.Member, right pb.Right_Kind) error {
 		return errMemberRestricted.With(describeRight(right))
 	case Denied(v, m).Has(right):
 		return errRightDeniedByRole.With(describeRight(right))
-	case granted(info, m).Has(right):
+	case GrantedRights(info, m).Has(right):
 		return errRightDeniedByTribe.With(describeRight(right))
-	case !rankRights(info.GetPermissions(), pb.Role_ADMIN).Has(right):
+	case !RankRights(info.GetPermissions(), pb.Role_ADMIN).Has(right):
 		return errRightRequiresOwner.With(describeRight(right))
 	}
 	return errRightRequiresAdmin.With(describeRight(right))
@@ -145,7 +145,7 @@ func RightsOf(v entity.Viewer, m *pb.Member) Rights {
 	case !isCurrent(m):
 		return 0
 	}
-	rights := granted(info, m) &^ denied(v, info, m)
+	rights := GrantedRights(info, m) &^ denied(v, info, m)
 	if info.ParentId != 0 && m.UserId != "" {
 		status := ParentTribeStatus(v, m.UserId)
 		if status.GetModerates() {
@@ -161,7 +161,7 @@ func LocalRights(v entity.Viewer, m *pb.Member) Rights {
 	if !isCurrent(m) {
 		return 0
 	}
-	return granted(Of(v), m) &^ Denied(v, m)
+	return GrantedRights(Of(v), m) &^ Denied(v, m)
 }
 
 // Denied returns the rights that this conversation denies to m. A tribe's denials also apply in its groups
@@ -171,11 +171,12 @@ func Denied(v entity.Viewer, m *pb.Member) Rights { return denied(v, Of(v), m) }
 // DeniedInGroups returns the rights that a tribe member lacks in the tribe's groups: the member's denials
 // plus the rights that the tribe withholds. Limiting who may post in the tribe does not affect its groups.
 func DeniedInGroups(v entity.Viewer, m *pb.Member) Rights {
-	return Denied(v, m) | defaultRights&^granted(Of(v), m)
+	return Denied(v, m) | defaultRights&^GrantedRights(Of(v), m)
 }
 
-func granted(info *pb.Conversation, m *pb.Member) Rights {
-	rights := rankRights(info.GetPermissions(), m.GetRole())
+// GrantedRights returns the rights that m's rank and custom roles grant, before any denials.
+func GrantedRights(info *pb.Conversation, m *pb.Member) Rights {
+	rights := RankRights(info.GetPermissions(), m.GetRole())
 	if len(m.GetRoles()) == 0 || m.Role < pb.Role_ADMIN && hidesMembers(info) { // Using a custom role would reveal a subscriber's identity.
 		return rights
 	}
@@ -187,7 +188,8 @@ func granted(info *pb.Conversation, m *pb.Member) Rights {
 	return rights
 }
 
-func rankRights(p *pb.Permissions, rank pb.Role) Rights {
+// RankRights returns the rights that a rank grants under a conversation's permissions.
+func RankRights(p *pb.Permissions, rank pb.Role) Rights {
 	rights := defaultRights
 	if rank >= pb.Role_ADMIN {
 		rights |= ModeratorRights | 1<<pb.Right_MENTION_ALL

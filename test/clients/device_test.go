@@ -44,7 +44,7 @@ type device struct {
 	ends      []disconnect // of all connections, in order
 	lost      error        // why the client has stopped for good
 	errors    []error
-	messages  int      // signals
+	signals   [][]byte // as received
 	failure   []string // violations by the server
 }
 
@@ -172,7 +172,7 @@ func (d *device) listen() {
 		})
 	})
 	d.client.OnError(func(e centrifuge.ErrorEvent) { d.change(func() { d.errors = append(d.errors, e.Error) }) })
-	d.client.OnMessage(func(centrifuge.MessageEvent) { d.change(func() { d.messages++ }) })
+	d.client.OnMessage(func(e centrifuge.MessageEvent) { d.change(func() { d.signals = append(d.signals, e.Data) }) })
 	d.client.OnSubscribing(func(centrifuge.ServerSubscribingEvent) {})
 	d.client.OnSubscribed(func(e centrifuge.ServerSubscribedEvent) { d.change(func() { d.subscribed(e) }) })
 	d.client.OnUnsubscribed(func(e centrifuge.ServerUnsubscribedEvent) {

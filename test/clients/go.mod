@@ -4,6 +4,7 @@ go 1.26.0
 
 require (
 	github.com/centrifugal/centrifuge-go v0.10.10
+	github.com/go-telegram/bot v1.19.0
 	github.com/gorilla/websocket v1.5.0
 	github.com/letsencrypt/pebble/v2 v2.10.3
 	github.com/miekg/dns v1.1.73

@@ -5,7 +5,7 @@
 // links.go implement the ways to join. members.go, roles.go and cards.go manage members, custom roles and
 // titles. bans.go, restrictions.go and admin_log.go implement moderation. minors.go rechecks memberships
 // after an age correction. photo.go changes the photo, and activity.go lists the changes that clients show
-// between messages. public.go makes chats public.
+// between messages. public.go makes chats public. bots.go serves moderator bots.
 package groups
 
 import (
@@ -93,6 +93,9 @@ var Feature = entity.Feature{Name: "groups", Parts: []entity.Part{
 	entity.Query(listLinks),
 	entity.Command(revokeLink),
 	entity.After(onGroupChanged),
+
+	entity.Query(memberStatuses),
+	entity.Query(pendingRequest),
 
 	entity.Query(adminLog),
 	entity.Command(purgeLog),

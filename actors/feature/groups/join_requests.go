@@ -99,6 +99,7 @@ func askToJoin(tx *entity.Tx, req *pb.AskToJoinRequest) (*pb.AskToJoinResponse, 
 	tx.Tell(tx.Caller().Ref(), &pb.NoteJoinRequestRequest{ConversationId: tx.Self().ID, UserId: me, Until: row.Until})
 	conversation.SignalModerators(tx, pb.Right_APPROVE, &pb.JoinRequestsChanged{})
 	notifyOfRequests(tx, false)
+	notifyBotsOfRequest(tx, me)
 	return &pb.AskToJoinResponse{}, nil
 }
 

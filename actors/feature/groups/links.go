@@ -31,6 +31,9 @@ var links = entity.TableBy[pb.InviteLinkKey]()
 
 func createLink(tx *entity.Tx, req *pb.CreateInviteLinkRequest) (*pb.CreateInviteLinkResponse, error) {
 	me, err := requireRight(tx, pb.Right_INVITE)
+	if err == nil && entity.IsBot(me.UserId) { // With a link, the bot's developer could join and bypass privacy mode.
+		err = conversation.RequireRight(tx, me, pb.Right_APPROVE)
+	}
 	if err != nil {
 		return nil, err
 	}
