@@ -87,7 +87,7 @@ func setAudience(tx *entity.Tx, audience pb.Audience, actions ...pb.PrivacyActio
 // putBot stores a bot, and copies its name and description to the profile that users see.
 func putBot(tx *entity.Tx, bot *pb.Bot) {
 	user.Bots.Put(tx, bot)
-	user.Profiles.Put(tx, &pb.Profile{FirstName: bot.Info.Settings.Name, Bio: bot.Info.Settings.Description, Username: bot.Info.Username})
+	user.Profiles.Put(tx, &pb.Profile{FirstName: bot.Info.Settings.Name, Bio: cmp.Or(bot.Bio, bot.Info.Settings.Description), Username: bot.Info.Username})
 	tx.Emit(&pb.ProfileChanged{})
 	tx.Emit(&pb.BotChanged{})
 }

@@ -26,6 +26,7 @@ var Feature = entity.Feature{Name: "bots", Parts: []entity.Part{
 	entity.Query(get),
 	entity.Query(load),
 	entity.Command(change),
+	entity.Command(setProfile),
 	entity.Command(setToken),
 	entity.Command(remove),
 	entity.After(onAccountErased),

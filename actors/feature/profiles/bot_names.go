@@ -33,6 +33,13 @@ func beforeChangeBot(tx *entity.Tx, req *pb.ChangeBotRequest) error {
 	return validateBotName(tx, req.Settings)
 }
 
+func beforeSetBotProfile(tx *entity.Tx, req *pb.SetBotProfileRequest) error {
+	if req.Name == nil {
+		return nil
+	}
+	return validateBotName(tx, &pb.BotSettings{Name: *req.Name})
+}
+
 func validateBotName(v entity.Viewer, settings *pb.BotSettings) error {
 	if strings.ContainsAny(settings.GetName(), markSymbols) {
 		return errNameContainsBadge

@@ -36,6 +36,7 @@ var Feature = entity.Feature{Name: "profiles", Parts: []entity.Part{
 	entity.Command(claimChatName),
 	entity.Before(beforeRegisterBot),
 	entity.Before(beforeChangeBot),
+	entity.Before(beforeSetBotProfile),
 	entity.After(onAccountErased),
 }, SimHints: entity.SimHints{
 	Values: map[string][]string{"username": {"garden_ann", "Garden_Ann", "bobby", "dan_the_man"}, "phone_number": {""}},

@@ -68,6 +68,8 @@ async def profile(message):
     assert (await bot.get_my_name()).name == "Renamed"
     await bot.set_my_description("Tests everything")
     assert (await bot.get_my_description()).description == "Tests everything"
+    await bot.set_my_short_description("Tests")
+    assert (await bot.get_my_short_description()).short_description == "Tests"
     await bot.set_chat_menu_button(menu_button=types.MenuButtonCommands())
     assert isinstance(await bot.get_chat_menu_button(), types.MenuButtonCommands)
     assert [c.command for c in await bot.get_my_commands()] == ["quiz"]
