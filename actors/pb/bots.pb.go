@@ -1975,6 +1975,103 @@ func (x *LoadBotResponse) GetLimited() bool {
 	return false
 }
 
+// SetBotProfileRequest changes only the fields that are set.
+type SetBotProfileRequest struct {
+	state            protoimpl.MessageState `protogen:"open.v1"`
+	Name             *string                `protobuf:"bytes,1,opt,name=name,proto3,oneof" json:"name,omitempty"`
+	Description      *string                `protobuf:"bytes,2,opt,name=description,proto3,oneof" json:"description,omitempty"`
+	ShortDescription *string                `protobuf:"bytes,3,opt,name=short_description,json=shortDescription,proto3,oneof" json:"short_description,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
+}
+
+func (x *SetBotProfileRequest) Reset() {
+	*x = SetBotProfileRequest{}
+	mi := &file_actors_feature_bots_bots_proto_msgTypes[38]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetBotProfileRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetBotProfileRequest) ProtoMessage() {}
+
+func (x *SetBotProfileRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_bots_bots_proto_msgTypes[38]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetBotProfileRequest.ProtoReflect.Descriptor instead.
+func (*SetBotProfileRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{38}
+}
+
+func (x *SetBotProfileRequest) GetName() string {
+	if x != nil && x.Name != nil {
+		return *x.Name
+	}
+	return ""
+}
+
+func (x *SetBotProfileRequest) GetDescription() string {
+	if x != nil && x.Description != nil {
+		return *x.Description
+	}
+	return ""
+}
+
+func (x *SetBotProfileRequest) GetShortDescription() string {
+	if x != nil && x.ShortDescription != nil {
+		return *x.ShortDescription
+	}
+	return ""
+}
+
+type SetBotProfileResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetBotProfileResponse) Reset() {
+	*x = SetBotProfileResponse{}
+	mi := &file_actors_feature_bots_bots_proto_msgTypes[39]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetBotProfileResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetBotProfileResponse) ProtoMessage() {}
+
+func (x *SetBotProfileResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_bots_bots_proto_msgTypes[39]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetBotProfileResponse.ProtoReflect.Descriptor instead.
+func (*SetBotProfileResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{39}
+}
+
 type SetBotCommandsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Scope         *BotCommandScope       `protobuf:"bytes,1,opt,name=scope,proto3" json:"scope,omitempty"`
@@ -1985,7 +2082,7 @@ type SetBotCommandsRequest struct {
 
 func (x *SetBotCommandsRequest) Reset() {
 	*x = SetBotCommandsRequest{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[38]
+	mi := &file_actors_feature_bots_bots_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1997,7 +2094,7 @@ func (x *SetBotCommandsRequest) String() string {
 func (*SetBotCommandsRequest) ProtoMessage() {}
 
 func (x *SetBotCommandsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[38]
+	mi := &file_actors_feature_bots_bots_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2010,7 +2107,7 @@ func (x *SetBotCommandsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetBotCommandsRequest.ProtoReflect.Descriptor instead.
 func (*SetBotCommandsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{38}
+	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *SetBotCommandsRequest) GetScope() *BotCommandScope {
@@ -2035,7 +2132,7 @@ type SetBotCommandsResponse struct {
 
 func (x *SetBotCommandsResponse) Reset() {
 	*x = SetBotCommandsResponse{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[39]
+	mi := &file_actors_feature_bots_bots_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2047,7 +2144,7 @@ func (x *SetBotCommandsResponse) String() string {
 func (*SetBotCommandsResponse) ProtoMessage() {}
 
 func (x *SetBotCommandsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[39]
+	mi := &file_actors_feature_bots_bots_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2060,7 +2157,7 @@ func (x *SetBotCommandsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetBotCommandsResponse.ProtoReflect.Descriptor instead.
 func (*SetBotCommandsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{39}
+	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{41}
 }
 
 type GetBotCommandsRequest struct {
@@ -2073,7 +2170,7 @@ type GetBotCommandsRequest struct {
 
 func (x *GetBotCommandsRequest) Reset() {
 	*x = GetBotCommandsRequest{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[40]
+	mi := &file_actors_feature_bots_bots_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2085,7 +2182,7 @@ func (x *GetBotCommandsRequest) String() string {
 func (*GetBotCommandsRequest) ProtoMessage() {}
 
 func (x *GetBotCommandsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[40]
+	mi := &file_actors_feature_bots_bots_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2098,7 +2195,7 @@ func (x *GetBotCommandsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBotCommandsRequest.ProtoReflect.Descriptor instead.
 func (*GetBotCommandsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{40}
+	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *GetBotCommandsRequest) GetBot() uint64 {
@@ -2124,7 +2221,7 @@ type GetBotCommandsResponse struct {
 
 func (x *GetBotCommandsResponse) Reset() {
 	*x = GetBotCommandsResponse{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[41]
+	mi := &file_actors_feature_bots_bots_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2136,7 +2233,7 @@ func (x *GetBotCommandsResponse) String() string {
 func (*GetBotCommandsResponse) ProtoMessage() {}
 
 func (x *GetBotCommandsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[41]
+	mi := &file_actors_feature_bots_bots_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2149,7 +2246,7 @@ func (x *GetBotCommandsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBotCommandsResponse.ProtoReflect.Descriptor instead.
 func (*GetBotCommandsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{41}
+	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *GetBotCommandsResponse) GetCommands() []*BotCommand {
@@ -2168,7 +2265,7 @@ type AnswerCallbackRequest struct {
 
 func (x *AnswerCallbackRequest) Reset() {
 	*x = AnswerCallbackRequest{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[42]
+	mi := &file_actors_feature_bots_bots_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2180,7 +2277,7 @@ func (x *AnswerCallbackRequest) String() string {
 func (*AnswerCallbackRequest) ProtoMessage() {}
 
 func (x *AnswerCallbackRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[42]
+	mi := &file_actors_feature_bots_bots_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2193,7 +2290,7 @@ func (x *AnswerCallbackRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnswerCallbackRequest.ProtoReflect.Descriptor instead.
 func (*AnswerCallbackRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{42}
+	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *AnswerCallbackRequest) GetAnswer() *CallbackAnswered {
@@ -2211,7 +2308,7 @@ type AnswerCallbackResponse struct {
 
 func (x *AnswerCallbackResponse) Reset() {
 	*x = AnswerCallbackResponse{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[43]
+	mi := &file_actors_feature_bots_bots_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2223,7 +2320,7 @@ func (x *AnswerCallbackResponse) String() string {
 func (*AnswerCallbackResponse) ProtoMessage() {}
 
 func (x *AnswerCallbackResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[43]
+	mi := &file_actors_feature_bots_bots_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2236,7 +2333,7 @@ func (x *AnswerCallbackResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnswerCallbackResponse.ProtoReflect.Descriptor instead.
 func (*AnswerCallbackResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{43}
+	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{45}
 }
 
 // OwnBotsChanged is sent to a user's devices when one of their bots has been created or deleted.
@@ -2248,7 +2345,7 @@ type OwnBotsChanged struct {
 
 func (x *OwnBotsChanged) Reset() {
 	*x = OwnBotsChanged{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[44]
+	mi := &file_actors_feature_bots_bots_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2260,7 +2357,7 @@ func (x *OwnBotsChanged) String() string {
 func (*OwnBotsChanged) ProtoMessage() {}
 
 func (x *OwnBotsChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[44]
+	mi := &file_actors_feature_bots_bots_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2273,7 +2370,7 @@ func (x *OwnBotsChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnBotsChanged.ProtoReflect.Descriptor instead.
 func (*OwnBotsChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{44}
+	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{46}
 }
 
 // CallbackAnswered is sent to the user who pressed a button. It can arrive before the reply to Bots.Press.
@@ -2288,7 +2385,7 @@ type CallbackAnswered struct {
 
 func (x *CallbackAnswered) Reset() {
 	*x = CallbackAnswered{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[45]
+	mi := &file_actors_feature_bots_bots_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2300,7 +2397,7 @@ func (x *CallbackAnswered) String() string {
 func (*CallbackAnswered) ProtoMessage() {}
 
 func (x *CallbackAnswered) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[45]
+	mi := &file_actors_feature_bots_bots_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2313,7 +2410,7 @@ func (x *CallbackAnswered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallbackAnswered.ProtoReflect.Descriptor instead.
 func (*CallbackAnswered) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{45}
+	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *CallbackAnswered) GetQueryId() string {
@@ -2346,7 +2443,7 @@ type BotChanged struct {
 
 func (x *BotChanged) Reset() {
 	*x = BotChanged{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[46]
+	mi := &file_actors_feature_bots_bots_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2358,7 +2455,7 @@ func (x *BotChanged) String() string {
 func (*BotChanged) ProtoMessage() {}
 
 func (x *BotChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[46]
+	mi := &file_actors_feature_bots_bots_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2371,7 +2468,7 @@ func (x *BotChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BotChanged.ProtoReflect.Descriptor instead.
 func (*BotChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{46}
+	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{48}
 }
 
 // Bot is the row that makes a user entity a bot.
@@ -2382,13 +2479,14 @@ type Bot struct {
 	TokenHash     []byte                 `protobuf:"bytes,3,opt,name=token_hash,json=tokenHash,proto3" json:"token_hash,omitempty"`           // The SHA-256 of the token's part after the colon.
 	InsecureUrls  bool                   `protobuf:"varint,4,opt,name=insecure_urls,json=insecureUrls,proto3" json:"insecure_urls,omitempty"` // Allows HTTP, any port and private addresses in webhook and file URLs.
 	CommandLists  uint32                 `protobuf:"varint,5,opt,name=command_lists,json=commandLists,proto3" json:"command_lists,omitempty"` // The number of BotCommands rows.
+	Bio           string                 `protobuf:"bytes,60,opt,name=bio,proto3" json:"bio,omitempty"`                                       // The short description, if any. It replaces the description in the profile.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Bot) Reset() {
 	*x = Bot{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[47]
+	mi := &file_actors_feature_bots_bots_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2400,7 +2498,7 @@ func (x *Bot) String() string {
 func (*Bot) ProtoMessage() {}
 
 func (x *Bot) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[47]
+	mi := &file_actors_feature_bots_bots_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2413,7 +2511,7 @@ func (x *Bot) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Bot.ProtoReflect.Descriptor instead.
 func (*Bot) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{47}
+	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Bot) GetInfo() *BotInfo {
@@ -2451,6 +2549,13 @@ func (x *Bot) GetCommandLists() uint32 {
 	return 0
 }
 
+func (x *Bot) GetBio() string {
+	if x != nil {
+		return x.Bio
+	}
+	return ""
+}
+
 // An OwnedBot is an entry in a user's list of bots.
 type OwnedBot struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2461,7 +2566,7 @@ type OwnedBot struct {
 
 func (x *OwnedBot) Reset() {
 	*x = OwnedBot{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[48]
+	mi := &file_actors_feature_bots_bots_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2473,7 +2578,7 @@ func (x *OwnedBot) String() string {
 func (*OwnedBot) ProtoMessage() {}
 
 func (x *OwnedBot) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[48]
+	mi := &file_actors_feature_bots_bots_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2486,7 +2591,7 @@ func (x *OwnedBot) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnedBot.ProtoReflect.Descriptor instead.
 func (*OwnedBot) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{48}
+	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *OwnedBot) GetUserId() string {
@@ -2505,7 +2610,7 @@ type ListedBot struct {
 
 func (x *ListedBot) Reset() {
 	*x = ListedBot{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[49]
+	mi := &file_actors_feature_bots_bots_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2517,7 +2622,7 @@ func (x *ListedBot) String() string {
 func (*ListedBot) ProtoMessage() {}
 
 func (x *ListedBot) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[49]
+	mi := &file_actors_feature_bots_bots_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2530,7 +2635,7 @@ func (x *ListedBot) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListedBot.ProtoReflect.Descriptor instead.
 func (*ListedBot) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{49}
+	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{51}
 }
 
 // BotGeneration counts the bots that have had a username, so that no two get the same user ID.
@@ -2543,7 +2648,7 @@ type BotGeneration struct {
 
 func (x *BotGeneration) Reset() {
 	*x = BotGeneration{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[50]
+	mi := &file_actors_feature_bots_bots_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2555,7 +2660,7 @@ func (x *BotGeneration) String() string {
 func (*BotGeneration) ProtoMessage() {}
 
 func (x *BotGeneration) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[50]
+	mi := &file_actors_feature_bots_bots_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2568,7 +2673,7 @@ func (x *BotGeneration) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BotGeneration.ProtoReflect.Descriptor instead.
 func (*BotGeneration) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{50}
+	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *BotGeneration) GetCount() uint32 {
@@ -2588,7 +2693,7 @@ type BotCommands struct {
 
 func (x *BotCommands) Reset() {
 	*x = BotCommands{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[51]
+	mi := &file_actors_feature_bots_bots_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2600,7 +2705,7 @@ func (x *BotCommands) String() string {
 func (*BotCommands) ProtoMessage() {}
 
 func (x *BotCommands) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[51]
+	mi := &file_actors_feature_bots_bots_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2613,7 +2718,7 @@ func (x *BotCommands) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BotCommands.ProtoReflect.Descriptor instead.
 func (*BotCommands) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{51}
+	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *BotCommands) GetCommands() []*BotCommand {
@@ -2634,7 +2739,7 @@ type CurrentKeyboard struct {
 
 func (x *CurrentKeyboard) Reset() {
 	*x = CurrentKeyboard{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[52]
+	mi := &file_actors_feature_bots_bots_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2646,7 +2751,7 @@ func (x *CurrentKeyboard) String() string {
 func (*CurrentKeyboard) ProtoMessage() {}
 
 func (x *CurrentKeyboard) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[52]
+	mi := &file_actors_feature_bots_bots_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2659,7 +2764,7 @@ func (x *CurrentKeyboard) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CurrentKeyboard.ProtoReflect.Descriptor instead.
 func (*CurrentKeyboard) Descriptor() ([]byte, []int) {
-	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{52}
+	return file_actors_feature_bots_bots_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *CurrentKeyboard) GetSeq() uint64 {
@@ -2680,7 +2785,7 @@ type BotMenuResponse_Entry struct {
 
 func (x *BotMenuResponse_Entry) Reset() {
 	*x = BotMenuResponse_Entry{}
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[53]
+	mi := &file_actors_feature_bots_bots_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2692,7 +2797,7 @@ func (x *BotMenuResponse_Entry) String() string {
 func (*BotMenuResponse_Entry) ProtoMessage() {}
 
 func (x *BotMenuResponse_Entry) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_bots_bots_proto_msgTypes[53]
+	mi := &file_actors_feature_bots_bots_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2854,7 +2959,15 @@ const file_actors_feature_bots_bots_proto_rawDesc = "" +
 	"\x0fLoadBotResponse\x12\x1e\n" +
 	"\x03bot\x18\x01 \x01(\v2\f.kith.v1.BotR\x03bot\x12\x16\n" +
 	"\x06active\x18\x02 \x01(\bR\x06active\x12\x18\n" +
-	"\alimited\x18\x03 \x01(\bR\alimited\"~\n" +
+	"\alimited\x18\x03 \x01(\bR\alimited\"\xc9\x01\n" +
+	"\x14SetBotProfileRequest\x12\x1d\n" +
+	"\x04name\x18\x01 \x01(\tB\x04\xb8\xb5\x18\x01H\x00R\x04name\x88\x01\x01\x12+\n" +
+	"\vdescription\x18\x02 \x01(\tB\x04\xb8\xb5\x18\x01H\x01R\vdescription\x88\x01\x01\x126\n" +
+	"\x11short_description\x18\x03 \x01(\tB\x04\xb8\xb5\x18\x01H\x02R\x10shortDescription\x88\x01\x01B\a\n" +
+	"\x05_nameB\x0e\n" +
+	"\f_descriptionB\x14\n" +
+	"\x12_short_description\"\x17\n" +
+	"\x15SetBotProfileResponse\"~\n" +
 	"\x15SetBotCommandsRequest\x12.\n" +
 	"\x05scope\x18\x01 \x01(\v2\x18.kith.v1.BotCommandScopeR\x05scope\x125\n" +
 	"\bcommands\x18\x02 \x03(\v2\x13.kith.v1.BotCommandB\x04\xb8\xb5\x18\x01R\bcommands\"\x18\n" +
@@ -2874,14 +2987,15 @@ const file_actors_feature_bots_bots_proto_rawDesc = "" +
 	"\n" +
 	"show_alert\x18\x03 \x01(\bR\tshowAlert:\v\x92\xb5\x18\a\b\x81\t\x10\x03\x18\x01\"\x19\n" +
 	"\n" +
-	"BotChanged:\v\x92\xb5\x18\a\b\x82\t\x10\x02\x18\x01\"\xe8\x01\n" +
+	"BotChanged:\v\x92\xb5\x18\a\b\x82\t\x10\x02\x18\x01\"\xfa\x01\n" +
 	"\x03Bot\x12$\n" +
 	"\x04info\x18\x01 \x01(\v2\x10.kith.v1.BotInfoR\x04info\x12\x19\n" +
 	"\bowner_id\x18\x02 \x01(\tR\aownerId\x12\x1d\n" +
 	"\n" +
 	"token_hash\x18\x03 \x01(\fR\ttokenHash\x12#\n" +
 	"\rinsecure_urls\x18\x04 \x01(\bR\finsecureUrls\x12#\n" +
-	"\rcommand_lists\x18\x05 \x01(\rR\fcommandLists:7\x9a\xb5\x183\b\x80\b\x1a(to run a bot and let its owner manage it0\x01@\x01X\x01\"Z\n" +
+	"\rcommand_lists\x18\x05 \x01(\rR\fcommandLists\x12\x10\n" +
+	"\x03bio\x18< \x01(\tR\x03bio:7\x9a\xb5\x183\b\x80\b\x1a(to run a bot and let its owner manage it0\x01@\x01X\x01\"Z\n" +
 	"\bOwnedBot\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId:5\x9a\xb5\x181\b\x81\b\x1a\x1dto list the bots that you own*\x04bots0\x01@\x01J\x01\x03X\x01\"@\n" +
 	"\tListedBot:3\x9a\xb5\x18/\b\x82\b\x1a!to list all bots for the operator0\x01@\x01J\x01\x03X\x01\"c\n" +
@@ -2890,7 +3004,7 @@ const file_actors_feature_bots_bots_proto_rawDesc = "" +
 	"\vBotCommands\x12/\n" +
 	"\bcommands\x18\x01 \x03(\v2\x13.kith.v1.BotCommandR\bcommands:@\x9a\xb5\x18<\b\x84\b\x1a'to show a bot’s commands and keyboard0\x01@\x01J\x01\x06R\x05scopeX\x01\"^\n" +
 	"\x0fCurrentKeyboard\x12\x10\n" +
-	"\x03seq\x18\x01 \x01(\x04R\x03seq:9\x9a\xb5\x185\b\x85\b\x1a'to show a bot’s commands and keyboard0\x01@\x01J\x01\x02X\x012\xd4\f\n" +
+	"\x03seq\x18\x01 \x01(\x04R\x03seq:9\x9a\xb5\x185\b\x85\b\x1a'to show a bot’s commands and keyboard0\x01@\x01J\x01\x02X\x012\xb0\r\n" +
 	"\x04Bots\x12H\n" +
 	"\x04List\x12\x18.kith.v1.ListBotsRequest\x1a\x19.kith.v1.ListBotsResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12K\n" +
 	"\x03Get\x12\x16.kith.v1.GetBotRequest\x1a\x17.kith.v1.GetBotResponse\"\x13\x8a\xb5\x18\f\b\x01\x12\x06bot_id@\x01\x90\x02\x01\x12V\n" +
@@ -2910,6 +3024,8 @@ const file_actors_feature_bots_bots_proto_rawDesc = "" +
 	"\aListAll\x12\x1b.kith.v1.ListAllBotsRequest\x1a\x1c.kith.v1.ListAllBotsResponse\"\r\x8a\xb5\x18\x06\b\x04(\x01@\x01\x90\x02\x01\x12[\n" +
 	"\bSetToken\x12\x1b.kith.v1.SetBotTokenRequest\x1a\x1c.kith.v1.SetBotTokenResponse\"\x14\x8a\xb5\x18\x10\b\x01\x12\x06bot_id(\x010\x01@\x01\x12M\n" +
 	"\x04Load\x12\x17.kith.v1.LoadBotRequest\x1a\x18.kith.v1.LoadBotResponse\"\x12\x8a\xb5\x18\v\b\x01\x12\x03bot(\x01@\x01\x90\x02\x01\x12Z\n" +
+	"\n" +
+	"SetProfile\x12\x1d.kith.v1.SetBotProfileRequest\x1a\x1e.kith.v1.SetBotProfileResponse\"\r\x8a\xb5\x18\t\b\x01(\x01@\x01\x98\x02\x01\x12Z\n" +
 	"\vSetCommands\x12\x1e.kith.v1.SetBotCommandsRequest\x1a\x1f.kith.v1.SetBotCommandsResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12b\n" +
 	"\vGetCommands\x12\x1e.kith.v1.GetBotCommandsRequest\x1a\x1f.kith.v1.GetBotCommandsResponse\"\x12\x8a\xb5\x18\v\b\x01\x12\x03bot(\x01@\x01\x90\x02\x01\x12]\n" +
@@ -2939,7 +3055,7 @@ func file_actors_feature_bots_bots_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_feature_bots_bots_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_actors_feature_bots_bots_proto_msgTypes = make([]protoimpl.MessageInfo, 54)
+var file_actors_feature_bots_bots_proto_msgTypes = make([]protoimpl.MessageInfo, 56)
 var file_actors_feature_bots_bots_proto_goTypes = []any{
 	(BotCommandScope_Type)(0),         // 0: kith.v1.BotCommandScope.Type
 	(*BotSettings)(nil),               // 1: kith.v1.BotSettings
@@ -2980,24 +3096,26 @@ var file_actors_feature_bots_bots_proto_goTypes = []any{
 	(*SetBotTokenResponse)(nil),       // 36: kith.v1.SetBotTokenResponse
 	(*LoadBotRequest)(nil),            // 37: kith.v1.LoadBotRequest
 	(*LoadBotResponse)(nil),           // 38: kith.v1.LoadBotResponse
-	(*SetBotCommandsRequest)(nil),     // 39: kith.v1.SetBotCommandsRequest
-	(*SetBotCommandsResponse)(nil),    // 40: kith.v1.SetBotCommandsResponse
-	(*GetBotCommandsRequest)(nil),     // 41: kith.v1.GetBotCommandsRequest
-	(*GetBotCommandsResponse)(nil),    // 42: kith.v1.GetBotCommandsResponse
-	(*AnswerCallbackRequest)(nil),     // 43: kith.v1.AnswerCallbackRequest
-	(*AnswerCallbackResponse)(nil),    // 44: kith.v1.AnswerCallbackResponse
-	(*OwnBotsChanged)(nil),            // 45: kith.v1.OwnBotsChanged
-	(*CallbackAnswered)(nil),          // 46: kith.v1.CallbackAnswered
-	(*BotChanged)(nil),                // 47: kith.v1.BotChanged
-	(*Bot)(nil),                       // 48: kith.v1.Bot
-	(*OwnedBot)(nil),                  // 49: kith.v1.OwnedBot
-	(*ListedBot)(nil),                 // 50: kith.v1.ListedBot
-	(*BotGeneration)(nil),             // 51: kith.v1.BotGeneration
-	(*BotCommands)(nil),               // 52: kith.v1.BotCommands
-	(*CurrentKeyboard)(nil),           // 53: kith.v1.CurrentKeyboard
-	(*BotMenuResponse_Entry)(nil),     // 54: kith.v1.BotMenuResponse.Entry
-	(*ReplyMarkup)(nil),               // 55: kith.v1.ReplyMarkup
-	(*Quote)(nil),                     // 56: kith.v1.Quote
+	(*SetBotProfileRequest)(nil),      // 39: kith.v1.SetBotProfileRequest
+	(*SetBotProfileResponse)(nil),     // 40: kith.v1.SetBotProfileResponse
+	(*SetBotCommandsRequest)(nil),     // 41: kith.v1.SetBotCommandsRequest
+	(*SetBotCommandsResponse)(nil),    // 42: kith.v1.SetBotCommandsResponse
+	(*GetBotCommandsRequest)(nil),     // 43: kith.v1.GetBotCommandsRequest
+	(*GetBotCommandsResponse)(nil),    // 44: kith.v1.GetBotCommandsResponse
+	(*AnswerCallbackRequest)(nil),     // 45: kith.v1.AnswerCallbackRequest
+	(*AnswerCallbackResponse)(nil),    // 46: kith.v1.AnswerCallbackResponse
+	(*OwnBotsChanged)(nil),            // 47: kith.v1.OwnBotsChanged
+	(*CallbackAnswered)(nil),          // 48: kith.v1.CallbackAnswered
+	(*BotChanged)(nil),                // 49: kith.v1.BotChanged
+	(*Bot)(nil),                       // 50: kith.v1.Bot
+	(*OwnedBot)(nil),                  // 51: kith.v1.OwnedBot
+	(*ListedBot)(nil),                 // 52: kith.v1.ListedBot
+	(*BotGeneration)(nil),             // 53: kith.v1.BotGeneration
+	(*BotCommands)(nil),               // 54: kith.v1.BotCommands
+	(*CurrentKeyboard)(nil),           // 55: kith.v1.CurrentKeyboard
+	(*BotMenuResponse_Entry)(nil),     // 56: kith.v1.BotMenuResponse.Entry
+	(*ReplyMarkup)(nil),               // 57: kith.v1.ReplyMarkup
+	(*Quote)(nil),                     // 58: kith.v1.Quote
 }
 var file_actors_feature_bots_bots_proto_depIdxs = []int32{
 	1,  // 0: kith.v1.BotInfo.settings:type_name -> kith.v1.BotSettings
@@ -3007,19 +3125,19 @@ var file_actors_feature_bots_bots_proto_depIdxs = []int32{
 	2,  // 4: kith.v1.ListBotsResponse.bots:type_name -> kith.v1.BotInfo
 	2,  // 5: kith.v1.GetBotResponse.bot:type_name -> kith.v1.BotInfo
 	1,  // 6: kith.v1.ChangeBotRequest.settings:type_name -> kith.v1.BotSettings
-	54, // 7: kith.v1.BotMenuResponse.bots:type_name -> kith.v1.BotMenuResponse.Entry
-	55, // 8: kith.v1.BotMenuResponse.keyboard:type_name -> kith.v1.ReplyMarkup
-	56, // 9: kith.v1.DisclosedMessagesResponse.messages:type_name -> kith.v1.Quote
+	56, // 7: kith.v1.BotMenuResponse.bots:type_name -> kith.v1.BotMenuResponse.Entry
+	57, // 8: kith.v1.BotMenuResponse.keyboard:type_name -> kith.v1.ReplyMarkup
+	58, // 9: kith.v1.DisclosedMessagesResponse.messages:type_name -> kith.v1.Quote
 	1,  // 10: kith.v1.RegisterBotRequest.settings:type_name -> kith.v1.BotSettings
 	27, // 11: kith.v1.RegisterBotResponse.init:type_name -> kith.v1.InitBotRequest
-	48, // 12: kith.v1.InitBotRequest.bot:type_name -> kith.v1.Bot
-	48, // 13: kith.v1.ListAllBotsResponse.bots:type_name -> kith.v1.Bot
-	48, // 14: kith.v1.LoadBotResponse.bot:type_name -> kith.v1.Bot
+	50, // 12: kith.v1.InitBotRequest.bot:type_name -> kith.v1.Bot
+	50, // 13: kith.v1.ListAllBotsResponse.bots:type_name -> kith.v1.Bot
+	50, // 14: kith.v1.LoadBotResponse.bot:type_name -> kith.v1.Bot
 	4,  // 15: kith.v1.SetBotCommandsRequest.scope:type_name -> kith.v1.BotCommandScope
 	3,  // 16: kith.v1.SetBotCommandsRequest.commands:type_name -> kith.v1.BotCommand
 	4,  // 17: kith.v1.GetBotCommandsRequest.scopes:type_name -> kith.v1.BotCommandScope
 	3,  // 18: kith.v1.GetBotCommandsResponse.commands:type_name -> kith.v1.BotCommand
-	46, // 19: kith.v1.AnswerCallbackRequest.answer:type_name -> kith.v1.CallbackAnswered
+	48, // 19: kith.v1.AnswerCallbackRequest.answer:type_name -> kith.v1.CallbackAnswered
 	2,  // 20: kith.v1.Bot.info:type_name -> kith.v1.BotInfo
 	3,  // 21: kith.v1.BotCommands.commands:type_name -> kith.v1.BotCommand
 	3,  // 22: kith.v1.BotMenuResponse.Entry.commands:type_name -> kith.v1.BotCommand
@@ -3038,33 +3156,35 @@ var file_actors_feature_bots_bots_proto_depIdxs = []int32{
 	33, // 35: kith.v1.Bots.ListAll:input_type -> kith.v1.ListAllBotsRequest
 	35, // 36: kith.v1.Bots.SetToken:input_type -> kith.v1.SetBotTokenRequest
 	37, // 37: kith.v1.Bots.Load:input_type -> kith.v1.LoadBotRequest
-	39, // 38: kith.v1.Bots.SetCommands:input_type -> kith.v1.SetBotCommandsRequest
-	41, // 39: kith.v1.Bots.GetCommands:input_type -> kith.v1.GetBotCommandsRequest
-	43, // 40: kith.v1.Bots.AnswerCallback:input_type -> kith.v1.AnswerCallbackRequest
-	5,  // 41: kith.v1.BotTokens.CreateBot:input_type -> kith.v1.CreateBotRequest
-	7,  // 42: kith.v1.BotTokens.Rotate:input_type -> kith.v1.RotateBotTokenRequest
-	10, // 43: kith.v1.Bots.List:output_type -> kith.v1.ListBotsResponse
-	12, // 44: kith.v1.Bots.Get:output_type -> kith.v1.GetBotResponse
-	14, // 45: kith.v1.Bots.Change:output_type -> kith.v1.ChangeBotResponse
-	16, // 46: kith.v1.Bots.Delete:output_type -> kith.v1.DeleteBotResponse
-	18, // 47: kith.v1.Bots.Menu:output_type -> kith.v1.BotMenuResponse
-	20, // 48: kith.v1.Bots.Press:output_type -> kith.v1.PressButtonResponse
-	22, // 49: kith.v1.Bots.Disclosed:output_type -> kith.v1.DisclosedMessagesResponse
-	24, // 50: kith.v1.Bots.Register:output_type -> kith.v1.RegisterBotResponse
-	26, // 51: kith.v1.Bots.CheckOwner:output_type -> kith.v1.CheckBotOwnerResponse
-	28, // 52: kith.v1.Bots.Init:output_type -> kith.v1.InitBotResponse
-	30, // 53: kith.v1.Bots.AddOwned:output_type -> kith.v1.AddOwnedBotResponse
-	32, // 54: kith.v1.Bots.AddListed:output_type -> kith.v1.AddListedBotResponse
-	34, // 55: kith.v1.Bots.ListAll:output_type -> kith.v1.ListAllBotsResponse
-	36, // 56: kith.v1.Bots.SetToken:output_type -> kith.v1.SetBotTokenResponse
-	38, // 57: kith.v1.Bots.Load:output_type -> kith.v1.LoadBotResponse
-	40, // 58: kith.v1.Bots.SetCommands:output_type -> kith.v1.SetBotCommandsResponse
-	42, // 59: kith.v1.Bots.GetCommands:output_type -> kith.v1.GetBotCommandsResponse
-	44, // 60: kith.v1.Bots.AnswerCallback:output_type -> kith.v1.AnswerCallbackResponse
-	6,  // 61: kith.v1.BotTokens.CreateBot:output_type -> kith.v1.CreateBotResponse
-	8,  // 62: kith.v1.BotTokens.Rotate:output_type -> kith.v1.RotateBotTokenResponse
-	43, // [43:63] is the sub-list for method output_type
-	23, // [23:43] is the sub-list for method input_type
+	39, // 38: kith.v1.Bots.SetProfile:input_type -> kith.v1.SetBotProfileRequest
+	41, // 39: kith.v1.Bots.SetCommands:input_type -> kith.v1.SetBotCommandsRequest
+	43, // 40: kith.v1.Bots.GetCommands:input_type -> kith.v1.GetBotCommandsRequest
+	45, // 41: kith.v1.Bots.AnswerCallback:input_type -> kith.v1.AnswerCallbackRequest
+	5,  // 42: kith.v1.BotTokens.CreateBot:input_type -> kith.v1.CreateBotRequest
+	7,  // 43: kith.v1.BotTokens.Rotate:input_type -> kith.v1.RotateBotTokenRequest
+	10, // 44: kith.v1.Bots.List:output_type -> kith.v1.ListBotsResponse
+	12, // 45: kith.v1.Bots.Get:output_type -> kith.v1.GetBotResponse
+	14, // 46: kith.v1.Bots.Change:output_type -> kith.v1.ChangeBotResponse
+	16, // 47: kith.v1.Bots.Delete:output_type -> kith.v1.DeleteBotResponse
+	18, // 48: kith.v1.Bots.Menu:output_type -> kith.v1.BotMenuResponse
+	20, // 49: kith.v1.Bots.Press:output_type -> kith.v1.PressButtonResponse
+	22, // 50: kith.v1.Bots.Disclosed:output_type -> kith.v1.DisclosedMessagesResponse
+	24, // 51: kith.v1.Bots.Register:output_type -> kith.v1.RegisterBotResponse
+	26, // 52: kith.v1.Bots.CheckOwner:output_type -> kith.v1.CheckBotOwnerResponse
+	28, // 53: kith.v1.Bots.Init:output_type -> kith.v1.InitBotResponse
+	30, // 54: kith.v1.Bots.AddOwned:output_type -> kith.v1.AddOwnedBotResponse
+	32, // 55: kith.v1.Bots.AddListed:output_type -> kith.v1.AddListedBotResponse
+	34, // 56: kith.v1.Bots.ListAll:output_type -> kith.v1.ListAllBotsResponse
+	36, // 57: kith.v1.Bots.SetToken:output_type -> kith.v1.SetBotTokenResponse
+	38, // 58: kith.v1.Bots.Load:output_type -> kith.v1.LoadBotResponse
+	40, // 59: kith.v1.Bots.SetProfile:output_type -> kith.v1.SetBotProfileResponse
+	42, // 60: kith.v1.Bots.SetCommands:output_type -> kith.v1.SetBotCommandsResponse
+	44, // 61: kith.v1.Bots.GetCommands:output_type -> kith.v1.GetBotCommandsResponse
+	46, // 62: kith.v1.Bots.AnswerCallback:output_type -> kith.v1.AnswerCallbackResponse
+	6,  // 63: kith.v1.BotTokens.CreateBot:output_type -> kith.v1.CreateBotResponse
+	8,  // 64: kith.v1.BotTokens.Rotate:output_type -> kith.v1.RotateBotTokenResponse
+	44, // [44:65] is the sub-list for method output_type
+	23, // [23:44] is the sub-list for method input_type
 	23, // [23:23] is the sub-list for extension type_name
 	23, // [23:23] is the sub-list for extension extendee
 	0,  // [0:23] is the sub-list for field type_name
@@ -3078,13 +3198,14 @@ func file_actors_feature_bots_bots_proto_init() {
 	file_actors_conversation_markup_proto_init()
 	file_actors_conversation_quotes_proto_init()
 	file_actors_pb_options_proto_init()
+	file_actors_feature_bots_bots_proto_msgTypes[38].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_bots_bots_proto_rawDesc), len(file_actors_feature_bots_bots_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   54,
+			NumMessages:   56,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

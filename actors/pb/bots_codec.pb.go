@@ -345,6 +345,26 @@ func (m *LoadBotResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 func (m *LoadBotResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
 func (m *LoadBotResponse) CloneVT() *LoadBotResponse  { return ProtoClone(m).(*LoadBotResponse) }
 
+func (m *SetBotProfileRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *SetBotProfileRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *SetBotProfileRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *SetBotProfileRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *SetBotProfileRequest) CloneVT() *SetBotProfileRequest {
+	return ProtoClone(m).(*SetBotProfileRequest)
+}
+
+func (m *SetBotProfileResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *SetBotProfileResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *SetBotProfileResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *SetBotProfileResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *SetBotProfileResponse) CloneVT() *SetBotProfileResponse {
+	return ProtoClone(m).(*SetBotProfileResponse)
+}
+
 func (m *SetBotCommandsRequest) SizeVT() int                { return ProtoSize(m) }
 func (m *SetBotCommandsRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
 func (m *SetBotCommandsRequest) MarshalToSizedBufferVT(b []byte) (int, error) {

@@ -5019,7 +5019,7 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\vadded_until\x18\x02 \x01(\x03R\n" +
 	"addedUntil:;\x9a\xb5\x187\b6\x1a-to limit how often you can be added to groups0\x01@\x01X\x01J\x04\b\x01\x10\x02\"\x84\x01\n" +
 	"\x12ChannelInviteQuota\x12!\n" +
-	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil:K\x9a\xb5\x18G\b7\x1a=to limit how many people a channel’s subscribers can invite0\x03@\x01X\x012\x9d)\n" +
+	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil:K\x9a\xb5\x18G\b7\x1a=to limit how many people a channel’s subscribers can invite0\x03@\x01X\x012\x8b+\n" +
 	"\x06Groups\x12R\n" +
 	"\x06Create\x12\x1b.kith.v1.CreateGroupRequest\x1a\x1c.kith.v1.CreateGroupResponse\"\r\x8a\xb5\x18\t\b\x02\x18\x01@\x01\x98\x02\x01\x12Z\n" +
 	"\x03Get\x12\x18.kith.v1.GetGroupRequest\x1a\x19.kith.v1.GetGroupResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12f\n" +
@@ -5070,7 +5070,9 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\bAdminLog\x12\x18.kith.v1.AdminLogRequest\x1a\x19.kith.v1.AdminLogResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12W\n" +
 	"\bPurgeLog\x12\x1d.kith.v1.PurgeAdminLogRequest\x1a\x1e.kith.v1.PurgeAdminLogResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12t\n" +
 	"\x0fMembersToInvite\x12\x1f.kith.v1.MembersToInviteRequest\x1a .kith.v1.MembersToInviteResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12b\n" +
-	"\tMemberIds\x12\x19.kith.v1.MemberIdsRequest\x1a\x1a.kith.v1.MemberIdsResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12Q\n" +
+	"\tMemberIds\x12\x19.kith.v1.MemberIdsRequest\x1a\x1a.kith.v1.MemberIdsResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12q\n" +
+	"\x0eMemberStatuses\x12\x1e.kith.v1.MemberStatusesRequest\x1a\x1f.kith.v1.MemberStatusesResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12y\n" +
+	"\x0ePendingRequest\x12\".kith.v1.PendingJoinRequestRequest\x1a#.kith.v1.PendingJoinRequestResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12Q\n" +
 	"\x06MayAdd\x12\x16.kith.v1.MayAddRequest\x1a\x17.kith.v1.MayAddResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12H\n" +
 	"\aInvited\x12\x17.kith.v1.InvitedRequest\x1a\x18.kith.v1.InvitedResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12P\n" +
@@ -5219,26 +5221,30 @@ var file_actors_feature_groups_groups_proto_goTypes = []any{
 	(*RevokeInviteLinkRequest)(nil),     // 114: kith.v1.RevokeInviteLinkRequest
 	(*AdminLogRequest)(nil),             // 115: kith.v1.AdminLogRequest
 	(*PurgeAdminLogRequest)(nil),        // 116: kith.v1.PurgeAdminLogRequest
-	(*CreateCustomRoleResponse)(nil),    // 117: kith.v1.CreateCustomRoleResponse
-	(*ChangeCustomRoleResponse)(nil),    // 118: kith.v1.ChangeCustomRoleResponse
-	(*DeleteCustomRoleResponse)(nil),    // 119: kith.v1.DeleteCustomRoleResponse
-	(*AssignRolesResponse)(nil),         // 120: kith.v1.AssignRolesResponse
-	(*SetMemberTitleResponse)(nil),      // 121: kith.v1.SetMemberTitleResponse
-	(*SetMemberAttributesResponse)(nil), // 122: kith.v1.SetMemberAttributesResponse
-	(*RestrictMemberResponse)(nil),      // 123: kith.v1.RestrictMemberResponse
-	(*SanctionEndsResponse)(nil),        // 124: kith.v1.SanctionEndsResponse
-	(*AskToJoinResponse)(nil),           // 125: kith.v1.AskToJoinResponse
-	(*WithdrawJoinRequestResponse)(nil), // 126: kith.v1.WithdrawJoinRequestResponse
-	(*ListJoinRequestsResponse)(nil),    // 127: kith.v1.ListJoinRequestsResponse
-	(*DecideJoinRequestResponse)(nil),   // 128: kith.v1.DecideJoinRequestResponse
-	(*OwnJoinRequestsResponse)(nil),     // 129: kith.v1.OwnJoinRequestsResponse
-	(*NoteJoinRequestResponse)(nil),     // 130: kith.v1.NoteJoinRequestResponse
-	(*EndJoinRequestsResponse)(nil),     // 131: kith.v1.EndJoinRequestsResponse
-	(*CreateInviteLinkResponse)(nil),    // 132: kith.v1.CreateInviteLinkResponse
-	(*ListInviteLinksResponse)(nil),     // 133: kith.v1.ListInviteLinksResponse
-	(*RevokeInviteLinkResponse)(nil),    // 134: kith.v1.RevokeInviteLinkResponse
-	(*AdminLogResponse)(nil),            // 135: kith.v1.AdminLogResponse
-	(*PurgeAdminLogResponse)(nil),       // 136: kith.v1.PurgeAdminLogResponse
+	(*MemberStatusesRequest)(nil),       // 117: kith.v1.MemberStatusesRequest
+	(*PendingJoinRequestRequest)(nil),   // 118: kith.v1.PendingJoinRequestRequest
+	(*CreateCustomRoleResponse)(nil),    // 119: kith.v1.CreateCustomRoleResponse
+	(*ChangeCustomRoleResponse)(nil),    // 120: kith.v1.ChangeCustomRoleResponse
+	(*DeleteCustomRoleResponse)(nil),    // 121: kith.v1.DeleteCustomRoleResponse
+	(*AssignRolesResponse)(nil),         // 122: kith.v1.AssignRolesResponse
+	(*SetMemberTitleResponse)(nil),      // 123: kith.v1.SetMemberTitleResponse
+	(*SetMemberAttributesResponse)(nil), // 124: kith.v1.SetMemberAttributesResponse
+	(*RestrictMemberResponse)(nil),      // 125: kith.v1.RestrictMemberResponse
+	(*SanctionEndsResponse)(nil),        // 126: kith.v1.SanctionEndsResponse
+	(*AskToJoinResponse)(nil),           // 127: kith.v1.AskToJoinResponse
+	(*WithdrawJoinRequestResponse)(nil), // 128: kith.v1.WithdrawJoinRequestResponse
+	(*ListJoinRequestsResponse)(nil),    // 129: kith.v1.ListJoinRequestsResponse
+	(*DecideJoinRequestResponse)(nil),   // 130: kith.v1.DecideJoinRequestResponse
+	(*OwnJoinRequestsResponse)(nil),     // 131: kith.v1.OwnJoinRequestsResponse
+	(*NoteJoinRequestResponse)(nil),     // 132: kith.v1.NoteJoinRequestResponse
+	(*EndJoinRequestsResponse)(nil),     // 133: kith.v1.EndJoinRequestsResponse
+	(*CreateInviteLinkResponse)(nil),    // 134: kith.v1.CreateInviteLinkResponse
+	(*ListInviteLinksResponse)(nil),     // 135: kith.v1.ListInviteLinksResponse
+	(*RevokeInviteLinkResponse)(nil),    // 136: kith.v1.RevokeInviteLinkResponse
+	(*AdminLogResponse)(nil),            // 137: kith.v1.AdminLogResponse
+	(*PurgeAdminLogResponse)(nil),       // 138: kith.v1.PurgeAdminLogResponse
+	(*MemberStatusesResponse)(nil),      // 139: kith.v1.MemberStatusesResponse
+	(*PendingJoinRequestResponse)(nil),  // 140: kith.v1.PendingJoinRequestResponse
 }
 var file_actors_feature_groups_groups_proto_depIdxs = []int32{
 	87,  // 0: kith.v1.CreateGroupRequest.permissions:type_name -> kith.v1.Permissions
@@ -5309,73 +5315,77 @@ var file_actors_feature_groups_groups_proto_depIdxs = []int32{
 	116, // 65: kith.v1.Groups.PurgeLog:input_type -> kith.v1.PurgeAdminLogRequest
 	54,  // 66: kith.v1.Groups.MembersToInvite:input_type -> kith.v1.MembersToInviteRequest
 	52,  // 67: kith.v1.Groups.MemberIds:input_type -> kith.v1.MemberIdsRequest
-	27,  // 68: kith.v1.Groups.MayAdd:input_type -> kith.v1.MayAddRequest
-	29,  // 69: kith.v1.Groups.Invited:input_type -> kith.v1.InvitedRequest
-	31,  // 70: kith.v1.Groups.Uninvited:input_type -> kith.v1.UninvitedRequest
-	33,  // 71: kith.v1.Groups.InvitationEnds:input_type -> kith.v1.InvitationEndsRequest
-	56,  // 72: kith.v1.Groups.ReviewJoined:input_type -> kith.v1.ReviewJoinedRequest
-	58,  // 73: kith.v1.Groups.ReviewAdded:input_type -> kith.v1.ReviewAddedRequest
-	60,  // 74: kith.v1.Groups.UndoAdding:input_type -> kith.v1.UndoAddingRequest
-	62,  // 75: kith.v1.Groups.RemoveMinor:input_type -> kith.v1.RemoveMinorRequest
-	64,  // 76: kith.v1.Groups.Evict:input_type -> kith.v1.EvictRequest
-	66,  // 77: kith.v1.Groups.Disband:input_type -> kith.v1.DisbandRequest
-	68,  // 78: kith.v1.Groups.DissolvePage:input_type -> kith.v1.DissolvePageRequest
-	1,   // 79: kith.v1.Groups.Create:output_type -> kith.v1.CreateGroupResponse
-	3,   // 80: kith.v1.Groups.Get:output_type -> kith.v1.GetGroupResponse
-	11,  // 81: kith.v1.Groups.Members:output_type -> kith.v1.GroupMembersResponse
-	5,   // 82: kith.v1.Groups.Activity:output_type -> kith.v1.GroupActivityResponse
-	16,  // 83: kith.v1.Groups.Invite:output_type -> kith.v1.InviteResponse
-	18,  // 84: kith.v1.Groups.InviteAll:output_type -> kith.v1.InviteAllResponse
-	36,  // 85: kith.v1.Groups.Join:output_type -> kith.v1.JoinResponse
-	20,  // 86: kith.v1.Groups.AddedBy:output_type -> kith.v1.AddedByResponse
-	22,  // 87: kith.v1.Groups.VoidInvitations:output_type -> kith.v1.VoidInvitationsResponse
-	24,  // 88: kith.v1.Groups.Invitations:output_type -> kith.v1.InvitationsResponse
-	26,  // 89: kith.v1.Groups.Decline:output_type -> kith.v1.DeclineInvitationResponse
-	38,  // 90: kith.v1.Groups.Leave:output_type -> kith.v1.LeaveResponse
-	40,  // 91: kith.v1.Groups.Remove:output_type -> kith.v1.RemoveResponse
-	42,  // 92: kith.v1.Groups.Bans:output_type -> kith.v1.BansResponse
-	45,  // 93: kith.v1.Groups.Unban:output_type -> kith.v1.UnbanResponse
-	47,  // 94: kith.v1.Groups.SetRole:output_type -> kith.v1.SetRoleResponse
-	49,  // 95: kith.v1.Groups.Change:output_type -> kith.v1.ChangeGroupResponse
-	7,   // 96: kith.v1.Groups.SetUsername:output_type -> kith.v1.SetGroupUsernameResponse
-	9,   // 97: kith.v1.Groups.UsernameLost:output_type -> kith.v1.GroupUsernameLostResponse
-	51,  // 98: kith.v1.Groups.Dissolve:output_type -> kith.v1.DissolveResponse
-	14,  // 99: kith.v1.Groups.GetMembers:output_type -> kith.v1.GetGroupMembersResponse
-	117, // 100: kith.v1.Groups.CreateRole:output_type -> kith.v1.CreateCustomRoleResponse
-	118, // 101: kith.v1.Groups.ChangeRole:output_type -> kith.v1.ChangeCustomRoleResponse
-	119, // 102: kith.v1.Groups.DeleteRole:output_type -> kith.v1.DeleteCustomRoleResponse
-	120, // 103: kith.v1.Groups.AssignRoles:output_type -> kith.v1.AssignRolesResponse
-	121, // 104: kith.v1.Groups.SetTitle:output_type -> kith.v1.SetMemberTitleResponse
-	122, // 105: kith.v1.Groups.SetAttributes:output_type -> kith.v1.SetMemberAttributesResponse
-	123, // 106: kith.v1.Groups.Restrict:output_type -> kith.v1.RestrictMemberResponse
-	124, // 107: kith.v1.Groups.SanctionEnds:output_type -> kith.v1.SanctionEndsResponse
-	125, // 108: kith.v1.Groups.AskToJoin:output_type -> kith.v1.AskToJoinResponse
-	126, // 109: kith.v1.Groups.WithdrawRequest:output_type -> kith.v1.WithdrawJoinRequestResponse
-	127, // 110: kith.v1.Groups.Requests:output_type -> kith.v1.ListJoinRequestsResponse
-	128, // 111: kith.v1.Groups.Decide:output_type -> kith.v1.DecideJoinRequestResponse
-	129, // 112: kith.v1.Groups.OwnRequests:output_type -> kith.v1.OwnJoinRequestsResponse
-	130, // 113: kith.v1.Groups.NoteRequest:output_type -> kith.v1.NoteJoinRequestResponse
-	131, // 114: kith.v1.Groups.EndRequests:output_type -> kith.v1.EndJoinRequestsResponse
-	132, // 115: kith.v1.Groups.CreateLink:output_type -> kith.v1.CreateInviteLinkResponse
-	133, // 116: kith.v1.Groups.Links:output_type -> kith.v1.ListInviteLinksResponse
-	134, // 117: kith.v1.Groups.RevokeLink:output_type -> kith.v1.RevokeInviteLinkResponse
-	135, // 118: kith.v1.Groups.AdminLog:output_type -> kith.v1.AdminLogResponse
-	136, // 119: kith.v1.Groups.PurgeLog:output_type -> kith.v1.PurgeAdminLogResponse
-	55,  // 120: kith.v1.Groups.MembersToInvite:output_type -> kith.v1.MembersToInviteResponse
-	53,  // 121: kith.v1.Groups.MemberIds:output_type -> kith.v1.MemberIdsResponse
-	28,  // 122: kith.v1.Groups.MayAdd:output_type -> kith.v1.MayAddResponse
-	30,  // 123: kith.v1.Groups.Invited:output_type -> kith.v1.InvitedResponse
-	32,  // 124: kith.v1.Groups.Uninvited:output_type -> kith.v1.UninvitedResponse
-	34,  // 125: kith.v1.Groups.InvitationEnds:output_type -> kith.v1.InvitationEndsResponse
-	57,  // 126: kith.v1.Groups.ReviewJoined:output_type -> kith.v1.ReviewJoinedResponse
-	59,  // 127: kith.v1.Groups.ReviewAdded:output_type -> kith.v1.ReviewAddedResponse
-	61,  // 128: kith.v1.Groups.UndoAdding:output_type -> kith.v1.UndoAddingResponse
-	63,  // 129: kith.v1.Groups.RemoveMinor:output_type -> kith.v1.RemoveMinorResponse
-	65,  // 130: kith.v1.Groups.Evict:output_type -> kith.v1.EvictResponse
-	67,  // 131: kith.v1.Groups.Disband:output_type -> kith.v1.DisbandResponse
-	69,  // 132: kith.v1.Groups.DissolvePage:output_type -> kith.v1.DissolvePageResponse
-	79,  // [79:133] is the sub-list for method output_type
-	25,  // [25:79] is the sub-list for method input_type
+	117, // 68: kith.v1.Groups.MemberStatuses:input_type -> kith.v1.MemberStatusesRequest
+	118, // 69: kith.v1.Groups.PendingRequest:input_type -> kith.v1.PendingJoinRequestRequest
+	27,  // 70: kith.v1.Groups.MayAdd:input_type -> kith.v1.MayAddRequest
+	29,  // 71: kith.v1.Groups.Invited:input_type -> kith.v1.InvitedRequest
+	31,  // 72: kith.v1.Groups.Uninvited:input_type -> kith.v1.UninvitedRequest
+	33,  // 73: kith.v1.Groups.InvitationEnds:input_type -> kith.v1.InvitationEndsRequest
+	56,  // 74: kith.v1.Groups.ReviewJoined:input_type -> kith.v1.ReviewJoinedRequest
+	58,  // 75: kith.v1.Groups.ReviewAdded:input_type -> kith.v1.ReviewAddedRequest
+	60,  // 76: kith.v1.Groups.UndoAdding:input_type -> kith.v1.UndoAddingRequest
+	62,  // 77: kith.v1.Groups.RemoveMinor:input_type -> kith.v1.RemoveMinorRequest
+	64,  // 78: kith.v1.Groups.Evict:input_type -> kith.v1.EvictRequest
+	66,  // 79: kith.v1.Groups.Disband:input_type -> kith.v1.DisbandRequest
+	68,  // 80: kith.v1.Groups.DissolvePage:input_type -> kith.v1.DissolvePageRequest
+	1,   // 81: kith.v1.Groups.Create:output_type -> kith.v1.CreateGroupResponse
+	3,   // 82: kith.v1.Groups.Get:output_type -> kith.v1.GetGroupResponse
+	11,  // 83: kith.v1.Groups.Members:output_type -> kith.v1.GroupMembersResponse
+	5,   // 84: kith.v1.Groups.Activity:output_type -> kith.v1.GroupActivityResponse
+	16,  // 85: kith.v1.Groups.Invite:output_type -> kith.v1.InviteResponse
+	18,  // 86: kith.v1.Groups.InviteAll:output_type -> kith.v1.InviteAllResponse
+	36,  // 87: kith.v1.Groups.Join:output_type -> kith.v1.JoinResponse
+	20,  // 88: kith.v1.Groups.AddedBy:output_type -> kith.v1.AddedByResponse
+	22,  // 89: kith.v1.Groups.VoidInvitations:output_type -> kith.v1.VoidInvitationsResponse
+	24,  // 90: kith.v1.Groups.Invitations:output_type -> kith.v1.InvitationsResponse
+	26,  // 91: kith.v1.Groups.Decline:output_type -> kith.v1.DeclineInvitationResponse
+	38,  // 92: kith.v1.Groups.Leave:output_type -> kith.v1.LeaveResponse
+	40,  // 93: kith.v1.Groups.Remove:output_type -> kith.v1.RemoveResponse
+	42,  // 94: kith.v1.Groups.Bans:output_type -> kith.v1.BansResponse
+	45,  // 95: kith.v1.Groups.Unban:output_type -> kith.v1.UnbanResponse
+	47,  // 96: kith.v1.Groups.SetRole:output_type -> kith.v1.SetRoleResponse
+	49,  // 97: kith.v1.Groups.Change:output_type -> kith.v1.ChangeGroupResponse
+	7,   // 98: kith.v1.Groups.SetUsername:output_type -> kith.v1.SetGroupUsernameResponse
+	9,   // 99: kith.v1.Groups.UsernameLost:output_type -> kith.v1.GroupUsernameLostResponse
+	51,  // 100: kith.v1.Groups.Dissolve:output_type -> kith.v1.DissolveResponse
+	14,  // 101: kith.v1.Groups.GetMembers:output_type -> kith.v1.GetGroupMembersResponse
+	119, // 102: kith.v1.Groups.CreateRole:output_type -> kith.v1.CreateCustomRoleResponse
+	120, // 103: kith.v1.Groups.ChangeRole:output_type -> kith.v1.ChangeCustomRoleResponse
+	121, // 104: kith.v1.Groups.DeleteRole:output_type -> kith.v1.DeleteCustomRoleResponse
+	122, // 105: kith.v1.Groups.AssignRoles:output_type -> kith.v1.AssignRolesResponse
+	123, // 106: kith.v1.Groups.SetTitle:output_type -> kith.v1.SetMemberTitleResponse
+	124, // 107: kith.v1.Groups.SetAttributes:output_type -> kith.v1.SetMemberAttributesResponse
+	125, // 108: kith.v1.Groups.Restrict:output_type -> kith.v1.RestrictMemberResponse
+	126, // 109: kith.v1.Groups.SanctionEnds:output_type -> kith.v1.SanctionEndsResponse
+	127, // 110: kith.v1.Groups.AskToJoin:output_type -> kith.v1.AskToJoinResponse
+	128, // 111: kith.v1.Groups.WithdrawRequest:output_type -> kith.v1.WithdrawJoinRequestResponse
+	129, // 112: kith.v1.Groups.Requests:output_type -> kith.v1.ListJoinRequestsResponse
+	130, // 113: kith.v1.Groups.Decide:output_type -> kith.v1.DecideJoinRequestResponse
+	131, // 114: kith.v1.Groups.OwnRequests:output_type -> kith.v1.OwnJoinRequestsResponse
+	132, // 115: kith.v1.Groups.NoteRequest:output_type -> kith.v1.NoteJoinRequestResponse
+	133, // 116: kith.v1.Groups.EndRequests:output_type -> kith.v1.EndJoinRequestsResponse
+	134, // 117: kith.v1.Groups.CreateLink:output_type -> kith.v1.CreateInviteLinkResponse
+	135, // 118: kith.v1.Groups.Links:output_type -> kith.v1.ListInviteLinksResponse
+	136, // 119: kith.v1.Groups.RevokeLink:output_type -> kith.v1.RevokeInviteLinkResponse
+	137, // 120: kith.v1.Groups.AdminLog:output_type -> kith.v1.AdminLogResponse
+	138, // 121: kith.v1.Groups.PurgeLog:output_type -> kith.v1.PurgeAdminLogResponse
+	55,  // 122: kith.v1.Groups.MembersToInvite:output_type -> kith.v1.MembersToInviteResponse
+	53,  // 123: kith.v1.Groups.MemberIds:output_type -> kith.v1.MemberIdsResponse
+	139, // 124: kith.v1.Groups.MemberStatuses:output_type -> kith.v1.MemberStatusesResponse
+	140, // 125: kith.v1.Groups.PendingRequest:output_type -> kith.v1.PendingJoinRequestResponse
+	28,  // 126: kith.v1.Groups.MayAdd:output_type -> kith.v1.MayAddResponse
+	30,  // 127: kith.v1.Groups.Invited:output_type -> kith.v1.InvitedResponse
+	32,  // 128: kith.v1.Groups.Uninvited:output_type -> kith.v1.UninvitedResponse
+	34,  // 129: kith.v1.Groups.InvitationEnds:output_type -> kith.v1.InvitationEndsResponse
+	57,  // 130: kith.v1.Groups.ReviewJoined:output_type -> kith.v1.ReviewJoinedResponse
+	59,  // 131: kith.v1.Groups.ReviewAdded:output_type -> kith.v1.ReviewAddedResponse
+	61,  // 132: kith.v1.Groups.UndoAdding:output_type -> kith.v1.UndoAddingResponse
+	63,  // 133: kith.v1.Groups.RemoveMinor:output_type -> kith.v1.RemoveMinorResponse
+	65,  // 134: kith.v1.Groups.Evict:output_type -> kith.v1.EvictResponse
+	67,  // 135: kith.v1.Groups.Disband:output_type -> kith.v1.DisbandResponse
+	69,  // 136: kith.v1.Groups.DissolvePage:output_type -> kith.v1.DissolvePageResponse
+	81,  // [81:137] is the sub-list for method output_type
+	25,  // [25:81] is the sub-list for method input_type
 	25,  // [25:25] is the sub-list for extension type_name
 	25,  // [25:25] is the sub-list for extension extendee
 	0,   // [0:25] is the sub-list for field type_name

@@ -771,6 +771,203 @@ func (*SanctionEndsResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{13}
 }
 
+type MemberStatusesRequest struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	User           uint64                 `protobuf:"varint,2,opt,name=user,proto3" json:"user,omitempty"` // A user number, or 0 for all admins and moderators.
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *MemberStatusesRequest) Reset() {
+	*x = MemberStatusesRequest{}
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MemberStatusesRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MemberStatusesRequest) ProtoMessage() {}
+
+func (x *MemberStatusesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MemberStatusesRequest.ProtoReflect.Descriptor instead.
+func (*MemberStatusesRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *MemberStatusesRequest) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+func (x *MemberStatusesRequest) GetUser() uint64 {
+	if x != nil {
+		return x.User
+	}
+	return 0
+}
+
+type MemberStatusesResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Statuses      []*MemberStatus        `protobuf:"bytes,1,rep,name=statuses,proto3" json:"statuses,omitempty"` // Empty if the user is neither a member nor known to the caller as a former one.
+	Hidden        bool                   `protobuf:"varint,2,opt,name=hidden,proto3" json:"hidden,omitempty"`    // Whether the caller may not know if the user is a member.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MemberStatusesResponse) Reset() {
+	*x = MemberStatusesResponse{}
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MemberStatusesResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MemberStatusesResponse) ProtoMessage() {}
+
+func (x *MemberStatusesResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MemberStatusesResponse.ProtoReflect.Descriptor instead.
+func (*MemberStatusesResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *MemberStatusesResponse) GetStatuses() []*MemberStatus {
+	if x != nil {
+		return x.Statuses
+	}
+	return nil
+}
+
+func (x *MemberStatusesResponse) GetHidden() bool {
+	if x != nil {
+		return x.Hidden
+	}
+	return false
+}
+
+// A MemberStatus describes a current, former or banned member.
+type MemberStatus struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	User          uint64                 `protobuf:"varint,1,opt,name=user,proto3" json:"user,omitempty"`                   // User number.
+	Role          Role                   `protobuf:"varint,2,opt,name=role,proto3,enum=kith.v1.Role" json:"role,omitempty"` // Unset unless the user is a current member.
+	Title         string                 `protobuf:"bytes,3,opt,name=title,proto3" json:"title,omitempty"`
+	Rights        []Right_Kind           `protobuf:"varint,4,rep,packed,name=rights,proto3,enum=kith.v1.Right_Kind" json:"rights,omitempty"` // Set only for admins and moderators.
+	Restriction   *Restriction           `protobuf:"bytes,5,opt,name=restriction,proto3" json:"restriction,omitempty"`
+	Banned        bool                   `protobuf:"varint,6,opt,name=banned,proto3" json:"banned,omitempty"`
+	BannedUntil   int64                  `protobuf:"varint,7,opt,name=banned_until,json=bannedUntil,proto3" json:"banned_until,omitempty"` // Unix milliseconds. Zero means forever.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MemberStatus) Reset() {
+	*x = MemberStatus{}
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MemberStatus) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MemberStatus) ProtoMessage() {}
+
+func (x *MemberStatus) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MemberStatus.ProtoReflect.Descriptor instead.
+func (*MemberStatus) Descriptor() ([]byte, []int) {
+	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *MemberStatus) GetUser() uint64 {
+	if x != nil {
+		return x.User
+	}
+	return 0
+}
+
+func (x *MemberStatus) GetRole() Role {
+	if x != nil {
+		return x.Role
+	}
+	return Role_ROLE_UNSPECIFIED
+}
+
+func (x *MemberStatus) GetTitle() string {
+	if x != nil {
+		return x.Title
+	}
+	return ""
+}
+
+func (x *MemberStatus) GetRights() []Right_Kind {
+	if x != nil {
+		return x.Rights
+	}
+	return nil
+}
+
+func (x *MemberStatus) GetRestriction() *Restriction {
+	if x != nil {
+		return x.Restriction
+	}
+	return nil
+}
+
+func (x *MemberStatus) GetBanned() bool {
+	if x != nil {
+		return x.Banned
+	}
+	return false
+}
+
+func (x *MemberStatus) GetBannedUntil() int64 {
+	if x != nil {
+		return x.BannedUntil
+	}
+	return 0
+}
+
 // A MemberAttribute is an app-defined key-value pair on a member. Anyone who can see the member can read
 // it.
 type MemberAttribute struct {
@@ -783,7 +980,7 @@ type MemberAttribute struct {
 
 func (x *MemberAttribute) Reset() {
 	*x = MemberAttribute{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[14]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -795,7 +992,7 @@ func (x *MemberAttribute) String() string {
 func (*MemberAttribute) ProtoMessage() {}
 
 func (x *MemberAttribute) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[14]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -808,7 +1005,7 @@ func (x *MemberAttribute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberAttribute.ProtoReflect.Descriptor instead.
 func (*MemberAttribute) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *MemberAttribute) GetKey() string {
@@ -837,7 +1034,7 @@ type SetMemberAttributesRequest struct {
 
 func (x *SetMemberAttributesRequest) Reset() {
 	*x = SetMemberAttributesRequest{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[15]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -849,7 +1046,7 @@ func (x *SetMemberAttributesRequest) String() string {
 func (*SetMemberAttributesRequest) ProtoMessage() {}
 
 func (x *SetMemberAttributesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[15]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -862,7 +1059,7 @@ func (x *SetMemberAttributesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetMemberAttributesRequest.ProtoReflect.Descriptor instead.
 func (*SetMemberAttributesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *SetMemberAttributesRequest) GetConversationId() uint64 {
@@ -901,7 +1098,7 @@ type SetMemberAttributesResponse struct {
 
 func (x *SetMemberAttributesResponse) Reset() {
 	*x = SetMemberAttributesResponse{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[16]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -913,7 +1110,7 @@ func (x *SetMemberAttributesResponse) String() string {
 func (*SetMemberAttributesResponse) ProtoMessage() {}
 
 func (x *SetMemberAttributesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[16]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -926,7 +1123,7 @@ func (x *SetMemberAttributesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetMemberAttributesResponse.ProtoReflect.Descriptor instead.
 func (*SetMemberAttributesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{19}
 }
 
 type AskToJoinRequest struct {
@@ -941,7 +1138,7 @@ type AskToJoinRequest struct {
 
 func (x *AskToJoinRequest) Reset() {
 	*x = AskToJoinRequest{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[17]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -953,7 +1150,7 @@ func (x *AskToJoinRequest) String() string {
 func (*AskToJoinRequest) ProtoMessage() {}
 
 func (x *AskToJoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[17]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -966,7 +1163,7 @@ func (x *AskToJoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskToJoinRequest.ProtoReflect.Descriptor instead.
 func (*AskToJoinRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *AskToJoinRequest) GetConversationId() uint64 {
@@ -1005,7 +1202,7 @@ type AskToJoinResponse struct {
 
 func (x *AskToJoinResponse) Reset() {
 	*x = AskToJoinResponse{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[18]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1017,7 +1214,7 @@ func (x *AskToJoinResponse) String() string {
 func (*AskToJoinResponse) ProtoMessage() {}
 
 func (x *AskToJoinResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[18]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1030,7 +1227,7 @@ func (x *AskToJoinResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskToJoinResponse.ProtoReflect.Descriptor instead.
 func (*AskToJoinResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{21}
 }
 
 type WithdrawJoinRequestRequest struct {
@@ -1043,7 +1240,7 @@ type WithdrawJoinRequestRequest struct {
 
 func (x *WithdrawJoinRequestRequest) Reset() {
 	*x = WithdrawJoinRequestRequest{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[19]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1055,7 +1252,7 @@ func (x *WithdrawJoinRequestRequest) String() string {
 func (*WithdrawJoinRequestRequest) ProtoMessage() {}
 
 func (x *WithdrawJoinRequestRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[19]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1068,7 +1265,7 @@ func (x *WithdrawJoinRequestRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WithdrawJoinRequestRequest.ProtoReflect.Descriptor instead.
 func (*WithdrawJoinRequestRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *WithdrawJoinRequestRequest) GetConversationId() uint64 {
@@ -1093,7 +1290,7 @@ type WithdrawJoinRequestResponse struct {
 
 func (x *WithdrawJoinRequestResponse) Reset() {
 	*x = WithdrawJoinRequestResponse{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[20]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1105,7 +1302,7 @@ func (x *WithdrawJoinRequestResponse) String() string {
 func (*WithdrawJoinRequestResponse) ProtoMessage() {}
 
 func (x *WithdrawJoinRequestResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[20]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1118,7 +1315,7 @@ func (x *WithdrawJoinRequestResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WithdrawJoinRequestResponse.ProtoReflect.Descriptor instead.
 func (*WithdrawJoinRequestResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{23}
 }
 
 type ListJoinRequestsRequest struct {
@@ -1132,7 +1329,7 @@ type ListJoinRequestsRequest struct {
 
 func (x *ListJoinRequestsRequest) Reset() {
 	*x = ListJoinRequestsRequest{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[21]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1144,7 +1341,7 @@ func (x *ListJoinRequestsRequest) String() string {
 func (*ListJoinRequestsRequest) ProtoMessage() {}
 
 func (x *ListJoinRequestsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[21]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1157,7 +1354,7 @@ func (x *ListJoinRequestsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListJoinRequestsRequest.ProtoReflect.Descriptor instead.
 func (*ListJoinRequestsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ListJoinRequestsRequest) GetConversationId() uint64 {
@@ -1191,7 +1388,7 @@ type ListJoinRequestsResponse struct {
 
 func (x *ListJoinRequestsResponse) Reset() {
 	*x = ListJoinRequestsResponse{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[22]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1203,7 +1400,7 @@ func (x *ListJoinRequestsResponse) String() string {
 func (*ListJoinRequestsResponse) ProtoMessage() {}
 
 func (x *ListJoinRequestsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[22]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1216,7 +1413,7 @@ func (x *ListJoinRequestsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListJoinRequestsResponse.ProtoReflect.Descriptor instead.
 func (*ListJoinRequestsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ListJoinRequestsResponse) GetRequests() []*JoinRequestItem {
@@ -1245,7 +1442,7 @@ type JoinRequestItem struct {
 
 func (x *JoinRequestItem) Reset() {
 	*x = JoinRequestItem{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[23]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1257,7 +1454,7 @@ func (x *JoinRequestItem) String() string {
 func (*JoinRequestItem) ProtoMessage() {}
 
 func (x *JoinRequestItem) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[23]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1270,7 +1467,7 @@ func (x *JoinRequestItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinRequestItem.ProtoReflect.Descriptor instead.
 func (*JoinRequestItem) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *JoinRequestItem) GetUserId() string {
@@ -1301,6 +1498,102 @@ func (x *JoinRequestItem) GetLinkName() string {
 	return ""
 }
 
+type PendingJoinRequestRequest struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	User           uint64                 `protobuf:"varint,2,opt,name=user,proto3" json:"user,omitempty"` // User number.
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *PendingJoinRequestRequest) Reset() {
+	*x = PendingJoinRequestRequest{}
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[27]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PendingJoinRequestRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PendingJoinRequestRequest) ProtoMessage() {}
+
+func (x *PendingJoinRequestRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[27]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PendingJoinRequestRequest.ProtoReflect.Descriptor instead.
+func (*PendingJoinRequestRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{27}
+}
+
+func (x *PendingJoinRequestRequest) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+func (x *PendingJoinRequestRequest) GetUser() uint64 {
+	if x != nil {
+		return x.User
+	}
+	return 0
+}
+
+type PendingJoinRequestResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Link          *InviteLinkItem        `protobuf:"bytes,1,opt,name=link,proto3" json:"link,omitempty"` // The invite link that was used, if any. Only its creator gets the token.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PendingJoinRequestResponse) Reset() {
+	*x = PendingJoinRequestResponse{}
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[28]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PendingJoinRequestResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PendingJoinRequestResponse) ProtoMessage() {}
+
+func (x *PendingJoinRequestResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[28]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PendingJoinRequestResponse.ProtoReflect.Descriptor instead.
+func (*PendingJoinRequestResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{28}
+}
+
+func (x *PendingJoinRequestResponse) GetLink() *InviteLinkItem {
+	if x != nil {
+		return x.Link
+	}
+	return nil
+}
+
 type DecideJoinRequestRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -1313,7 +1606,7 @@ type DecideJoinRequestRequest struct {
 
 func (x *DecideJoinRequestRequest) Reset() {
 	*x = DecideJoinRequestRequest{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[24]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1325,7 +1618,7 @@ func (x *DecideJoinRequestRequest) String() string {
 func (*DecideJoinRequestRequest) ProtoMessage() {}
 
 func (x *DecideJoinRequestRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[24]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1338,7 +1631,7 @@ func (x *DecideJoinRequestRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecideJoinRequestRequest.ProtoReflect.Descriptor instead.
 func (*DecideJoinRequestRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *DecideJoinRequestRequest) GetConversationId() uint64 {
@@ -1377,7 +1670,7 @@ type DecideJoinRequestResponse struct {
 
 func (x *DecideJoinRequestResponse) Reset() {
 	*x = DecideJoinRequestResponse{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[25]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1389,7 +1682,7 @@ func (x *DecideJoinRequestResponse) String() string {
 func (*DecideJoinRequestResponse) ProtoMessage() {}
 
 func (x *DecideJoinRequestResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[25]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1402,7 +1695,7 @@ func (x *DecideJoinRequestResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecideJoinRequestResponse.ProtoReflect.Descriptor instead.
 func (*DecideJoinRequestResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{30}
 }
 
 type OwnJoinRequestsRequest struct {
@@ -1413,7 +1706,7 @@ type OwnJoinRequestsRequest struct {
 
 func (x *OwnJoinRequestsRequest) Reset() {
 	*x = OwnJoinRequestsRequest{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[26]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1425,7 +1718,7 @@ func (x *OwnJoinRequestsRequest) String() string {
 func (*OwnJoinRequestsRequest) ProtoMessage() {}
 
 func (x *OwnJoinRequestsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[26]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1438,7 +1731,7 @@ func (x *OwnJoinRequestsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnJoinRequestsRequest.ProtoReflect.Descriptor instead.
 func (*OwnJoinRequestsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{31}
 }
 
 type OwnJoinRequestsResponse struct {
@@ -1450,7 +1743,7 @@ type OwnJoinRequestsResponse struct {
 
 func (x *OwnJoinRequestsResponse) Reset() {
 	*x = OwnJoinRequestsResponse{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[27]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1462,7 +1755,7 @@ func (x *OwnJoinRequestsResponse) String() string {
 func (*OwnJoinRequestsResponse) ProtoMessage() {}
 
 func (x *OwnJoinRequestsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[27]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1475,7 +1768,7 @@ func (x *OwnJoinRequestsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnJoinRequestsResponse.ProtoReflect.Descriptor instead.
 func (*OwnJoinRequestsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *OwnJoinRequestsResponse) GetConversationIds() []uint64 {
@@ -1496,7 +1789,7 @@ type NoteJoinRequestRequest struct {
 
 func (x *NoteJoinRequestRequest) Reset() {
 	*x = NoteJoinRequestRequest{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[28]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1508,7 +1801,7 @@ func (x *NoteJoinRequestRequest) String() string {
 func (*NoteJoinRequestRequest) ProtoMessage() {}
 
 func (x *NoteJoinRequestRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[28]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1521,7 +1814,7 @@ func (x *NoteJoinRequestRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteJoinRequestRequest.ProtoReflect.Descriptor instead.
 func (*NoteJoinRequestRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *NoteJoinRequestRequest) GetConversationId() uint64 {
@@ -1553,7 +1846,7 @@ type NoteJoinRequestResponse struct {
 
 func (x *NoteJoinRequestResponse) Reset() {
 	*x = NoteJoinRequestResponse{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[29]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1565,7 +1858,7 @@ func (x *NoteJoinRequestResponse) String() string {
 func (*NoteJoinRequestResponse) ProtoMessage() {}
 
 func (x *NoteJoinRequestResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[29]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1578,7 +1871,7 @@ func (x *NoteJoinRequestResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteJoinRequestResponse.ProtoReflect.Descriptor instead.
 func (*NoteJoinRequestResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{34}
 }
 
 type EndJoinRequestsRequest struct {
@@ -1589,7 +1882,7 @@ type EndJoinRequestsRequest struct {
 
 func (x *EndJoinRequestsRequest) Reset() {
 	*x = EndJoinRequestsRequest{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[30]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1601,7 +1894,7 @@ func (x *EndJoinRequestsRequest) String() string {
 func (*EndJoinRequestsRequest) ProtoMessage() {}
 
 func (x *EndJoinRequestsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[30]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1614,7 +1907,7 @@ func (x *EndJoinRequestsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndJoinRequestsRequest.ProtoReflect.Descriptor instead.
 func (*EndJoinRequestsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{35}
 }
 
 type EndJoinRequestsResponse struct {
@@ -1625,7 +1918,7 @@ type EndJoinRequestsResponse struct {
 
 func (x *EndJoinRequestsResponse) Reset() {
 	*x = EndJoinRequestsResponse{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[31]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1637,7 +1930,7 @@ func (x *EndJoinRequestsResponse) String() string {
 func (*EndJoinRequestsResponse) ProtoMessage() {}
 
 func (x *EndJoinRequestsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[31]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1650,7 +1943,7 @@ func (x *EndJoinRequestsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndJoinRequestsResponse.ProtoReflect.Descriptor instead.
 func (*EndJoinRequestsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{36}
 }
 
 type CreateInviteLinkRequest struct {
@@ -1667,7 +1960,7 @@ type CreateInviteLinkRequest struct {
 
 func (x *CreateInviteLinkRequest) Reset() {
 	*x = CreateInviteLinkRequest{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[32]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1679,7 +1972,7 @@ func (x *CreateInviteLinkRequest) String() string {
 func (*CreateInviteLinkRequest) ProtoMessage() {}
 
 func (x *CreateInviteLinkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[32]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1692,7 +1985,7 @@ func (x *CreateInviteLinkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateInviteLinkRequest.ProtoReflect.Descriptor instead.
 func (*CreateInviteLinkRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *CreateInviteLinkRequest) GetConversationId() uint64 {
@@ -1746,7 +2039,7 @@ type CreateInviteLinkResponse struct {
 
 func (x *CreateInviteLinkResponse) Reset() {
 	*x = CreateInviteLinkResponse{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[33]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1758,7 +2051,7 @@ func (x *CreateInviteLinkResponse) String() string {
 func (*CreateInviteLinkResponse) ProtoMessage() {}
 
 func (x *CreateInviteLinkResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[33]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1771,7 +2064,7 @@ func (x *CreateInviteLinkResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateInviteLinkResponse.ProtoReflect.Descriptor instead.
 func (*CreateInviteLinkResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *CreateInviteLinkResponse) GetLink() *InviteLinkItem {
@@ -1792,7 +2085,7 @@ type ListInviteLinksRequest struct {
 
 func (x *ListInviteLinksRequest) Reset() {
 	*x = ListInviteLinksRequest{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[34]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1804,7 +2097,7 @@ func (x *ListInviteLinksRequest) String() string {
 func (*ListInviteLinksRequest) ProtoMessage() {}
 
 func (x *ListInviteLinksRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[34]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1817,7 +2110,7 @@ func (x *ListInviteLinksRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListInviteLinksRequest.ProtoReflect.Descriptor instead.
 func (*ListInviteLinksRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ListInviteLinksRequest) GetConversationId() uint64 {
@@ -1851,7 +2144,7 @@ type ListInviteLinksResponse struct {
 
 func (x *ListInviteLinksResponse) Reset() {
 	*x = ListInviteLinksResponse{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[35]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1863,7 +2156,7 @@ func (x *ListInviteLinksResponse) String() string {
 func (*ListInviteLinksResponse) ProtoMessage() {}
 
 func (x *ListInviteLinksResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[35]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1876,7 +2169,7 @@ func (x *ListInviteLinksResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListInviteLinksResponse.ProtoReflect.Descriptor instead.
 func (*ListInviteLinksResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *ListInviteLinksResponse) GetLinks() []*InviteLinkItem {
@@ -1912,7 +2205,7 @@ type InviteLinkItem struct {
 
 func (x *InviteLinkItem) Reset() {
 	*x = InviteLinkItem{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[36]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1924,7 +2217,7 @@ func (x *InviteLinkItem) String() string {
 func (*InviteLinkItem) ProtoMessage() {}
 
 func (x *InviteLinkItem) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[36]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1937,7 +2230,7 @@ func (x *InviteLinkItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InviteLinkItem.ProtoReflect.Descriptor instead.
 func (*InviteLinkItem) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *InviteLinkItem) GetLinkId() uint32 {
@@ -2014,7 +2307,7 @@ type RevokeInviteLinkRequest struct {
 
 func (x *RevokeInviteLinkRequest) Reset() {
 	*x = RevokeInviteLinkRequest{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[37]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2026,7 +2319,7 @@ func (x *RevokeInviteLinkRequest) String() string {
 func (*RevokeInviteLinkRequest) ProtoMessage() {}
 
 func (x *RevokeInviteLinkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[37]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2039,7 +2332,7 @@ func (x *RevokeInviteLinkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeInviteLinkRequest.ProtoReflect.Descriptor instead.
 func (*RevokeInviteLinkRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{37}
+	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *RevokeInviteLinkRequest) GetConversationId() uint64 {
@@ -2071,7 +2364,7 @@ type RevokeInviteLinkResponse struct {
 
 func (x *RevokeInviteLinkResponse) Reset() {
 	*x = RevokeInviteLinkResponse{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[38]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2083,7 +2376,7 @@ func (x *RevokeInviteLinkResponse) String() string {
 func (*RevokeInviteLinkResponse) ProtoMessage() {}
 
 func (x *RevokeInviteLinkResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[38]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2096,7 +2389,7 @@ func (x *RevokeInviteLinkResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeInviteLinkResponse.ProtoReflect.Descriptor instead.
 func (*RevokeInviteLinkResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{38}
+	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{43}
 }
 
 type AdminLogRequest struct {
@@ -2112,7 +2405,7 @@ type AdminLogRequest struct {
 
 func (x *AdminLogRequest) Reset() {
 	*x = AdminLogRequest{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[39]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2124,7 +2417,7 @@ func (x *AdminLogRequest) String() string {
 func (*AdminLogRequest) ProtoMessage() {}
 
 func (x *AdminLogRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[39]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2137,7 +2430,7 @@ func (x *AdminLogRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdminLogRequest.ProtoReflect.Descriptor instead.
 func (*AdminLogRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{39}
+	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *AdminLogRequest) GetConversationId() uint64 {
@@ -2185,7 +2478,7 @@ type AdminLogResponse struct {
 
 func (x *AdminLogResponse) Reset() {
 	*x = AdminLogResponse{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[40]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2197,7 +2490,7 @@ func (x *AdminLogResponse) String() string {
 func (*AdminLogResponse) ProtoMessage() {}
 
 func (x *AdminLogResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[40]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2210,7 +2503,7 @@ func (x *AdminLogResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdminLogResponse.ProtoReflect.Descriptor instead.
 func (*AdminLogResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{40}
+	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *AdminLogResponse) GetActs() []*AdminLogEntry {
@@ -2235,7 +2528,7 @@ type PurgeAdminLogRequest struct {
 
 func (x *PurgeAdminLogRequest) Reset() {
 	*x = PurgeAdminLogRequest{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[41]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2247,7 +2540,7 @@ func (x *PurgeAdminLogRequest) String() string {
 func (*PurgeAdminLogRequest) ProtoMessage() {}
 
 func (x *PurgeAdminLogRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[41]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2260,7 +2553,7 @@ func (x *PurgeAdminLogRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PurgeAdminLogRequest.ProtoReflect.Descriptor instead.
 func (*PurgeAdminLogRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{41}
+	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{46}
 }
 
 type PurgeAdminLogResponse struct {
@@ -2271,7 +2564,7 @@ type PurgeAdminLogResponse struct {
 
 func (x *PurgeAdminLogResponse) Reset() {
 	*x = PurgeAdminLogResponse{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[42]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2283,7 +2576,7 @@ func (x *PurgeAdminLogResponse) String() string {
 func (*PurgeAdminLogResponse) ProtoMessage() {}
 
 func (x *PurgeAdminLogResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[42]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2296,7 +2589,7 @@ func (x *PurgeAdminLogResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PurgeAdminLogResponse.ProtoReflect.Descriptor instead.
 func (*PurgeAdminLogResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{42}
+	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{47}
 }
 
 // CustomRolesChanged is sent to members when a custom role is created, changed or deleted. Call Groups.Get
@@ -2309,7 +2602,7 @@ type CustomRolesChanged struct {
 
 func (x *CustomRolesChanged) Reset() {
 	*x = CustomRolesChanged{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[43]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2321,7 +2614,7 @@ func (x *CustomRolesChanged) String() string {
 func (*CustomRolesChanged) ProtoMessage() {}
 
 func (x *CustomRolesChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[43]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2334,7 +2627,7 @@ func (x *CustomRolesChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CustomRolesChanged.ProtoReflect.Descriptor instead.
 func (*CustomRolesChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{43}
+	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{48}
 }
 
 // OwnRightsChanged is sent to a member when their custom roles, title or restriction change, or when their
@@ -2348,7 +2641,7 @@ type OwnRightsChanged struct {
 
 func (x *OwnRightsChanged) Reset() {
 	*x = OwnRightsChanged{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[44]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2360,7 +2653,7 @@ func (x *OwnRightsChanged) String() string {
 func (*OwnRightsChanged) ProtoMessage() {}
 
 func (x *OwnRightsChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[44]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2373,7 +2666,7 @@ func (x *OwnRightsChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnRightsChanged.ProtoReflect.Descriptor instead.
 func (*OwnRightsChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{44}
+	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{49}
 }
 
 // JoinRequestsChanged is sent to members with the APPROVE right when a join request is created or closed.
@@ -2385,7 +2678,7 @@ type JoinRequestsChanged struct {
 
 func (x *JoinRequestsChanged) Reset() {
 	*x = JoinRequestsChanged{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[45]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2397,7 +2690,7 @@ func (x *JoinRequestsChanged) String() string {
 func (*JoinRequestsChanged) ProtoMessage() {}
 
 func (x *JoinRequestsChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[45]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2410,7 +2703,7 @@ func (x *JoinRequestsChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinRequestsChanged.ProtoReflect.Descriptor instead.
 func (*JoinRequestsChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{45}
+	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{50}
 }
 
 // JoinRequestEnded is sent to a user when their join request is approved, declined or withdrawn. On
@@ -2424,7 +2717,7 @@ type JoinRequestEnded struct {
 
 func (x *JoinRequestEnded) Reset() {
 	*x = JoinRequestEnded{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[46]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2436,7 +2729,7 @@ func (x *JoinRequestEnded) String() string {
 func (*JoinRequestEnded) ProtoMessage() {}
 
 func (x *JoinRequestEnded) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[46]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2449,7 +2742,7 @@ func (x *JoinRequestEnded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinRequestEnded.ProtoReflect.Descriptor instead.
 func (*JoinRequestEnded) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{46}
+	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *JoinRequestEnded) GetConversationId() uint64 {
@@ -2469,7 +2762,7 @@ type MemberAttributes struct {
 
 func (x *MemberAttributes) Reset() {
 	*x = MemberAttributes{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[47]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2481,7 +2774,7 @@ func (x *MemberAttributes) String() string {
 func (*MemberAttributes) ProtoMessage() {}
 
 func (x *MemberAttributes) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[47]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2494,7 +2787,7 @@ func (x *MemberAttributes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberAttributes.ProtoReflect.Descriptor instead.
 func (*MemberAttributes) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{47}
+	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *MemberAttributes) GetAttributes() []*MemberAttribute {
@@ -2519,7 +2812,7 @@ type Applicant struct {
 
 func (x *Applicant) Reset() {
 	*x = Applicant{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[48]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2531,7 +2824,7 @@ func (x *Applicant) String() string {
 func (*Applicant) ProtoMessage() {}
 
 func (x *Applicant) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[48]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2544,7 +2837,7 @@ func (x *Applicant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Applicant.ProtoReflect.Descriptor instead.
 func (*Applicant) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{48}
+	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *Applicant) GetUserId() string {
@@ -2599,7 +2892,7 @@ type OwnJoinRequest struct {
 
 func (x *OwnJoinRequest) Reset() {
 	*x = OwnJoinRequest{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[49]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2611,7 +2904,7 @@ func (x *OwnJoinRequest) String() string {
 func (*OwnJoinRequest) ProtoMessage() {}
 
 func (x *OwnJoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[49]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2624,7 +2917,7 @@ func (x *OwnJoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnJoinRequest.ProtoReflect.Descriptor instead.
 func (*OwnJoinRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{49}
+	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *OwnJoinRequest) GetUntil() int64 {
@@ -2650,7 +2943,7 @@ type InviteLink struct {
 
 func (x *InviteLink) Reset() {
 	*x = InviteLink{}
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[50]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2662,7 +2955,7 @@ func (x *InviteLink) String() string {
 func (*InviteLink) ProtoMessage() {}
 
 func (x *InviteLink) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_moderation_proto_msgTypes[50]
+	mi := &file_actors_feature_groups_moderation_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2675,7 +2968,7 @@ func (x *InviteLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InviteLink.ProtoReflect.Descriptor instead.
 func (*InviteLink) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{50}
+	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *InviteLink) GetName() string {
@@ -2781,7 +3074,21 @@ const file_actors_feature_groups_moderation_proto_rawDesc = "" +
 	"\x16RestrictMemberResponse\")\n" +
 	"\x13SanctionEndsRequest\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\x04R\x04user\"\x16\n" +
-	"\x14SanctionEndsResponse\"E\n" +
+	"\x14SanctionEndsResponse\"T\n" +
+	"\x15MemberStatusesRequest\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
+	"\x04user\x18\x02 \x01(\x04R\x04user\"c\n" +
+	"\x16MemberStatusesResponse\x121\n" +
+	"\bstatuses\x18\x01 \x03(\v2\x15.kith.v1.MemberStatusR\bstatuses\x12\x16\n" +
+	"\x06hidden\x18\x02 \x01(\bR\x06hidden\"\xfb\x01\n" +
+	"\fMemberStatus\x12\x12\n" +
+	"\x04user\x18\x01 \x01(\x04R\x04user\x12!\n" +
+	"\x04role\x18\x02 \x01(\x0e2\r.kith.v1.RoleR\x04role\x12\x14\n" +
+	"\x05title\x18\x03 \x01(\tR\x05title\x12+\n" +
+	"\x06rights\x18\x04 \x03(\x0e2\x13.kith.v1.Right.KindR\x06rights\x126\n" +
+	"\vrestriction\x18\x05 \x01(\v2\x14.kith.v1.RestrictionR\vrestriction\x12\x16\n" +
+	"\x06banned\x18\x06 \x01(\bR\x06banned\x12!\n" +
+	"\fbanned_until\x18\a \x01(\x03R\vbannedUntil\"E\n" +
 	"\x0fMemberAttribute\x12\x16\n" +
 	"\x03key\x18\x01 \x01(\tB\x04\xb8\xb5\x18\x01R\x03key\x12\x1a\n" +
 	"\x05value\x18\x02 \x01(\tB\x04\xb8\xb5\x18\x01R\x05value\"\xb7\x01\n" +
@@ -2817,7 +3124,12 @@ const file_actors_feature_groups_moderation_proto_rawDesc = "" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12\x0e\n" +
 	"\x02at\x18\x03 \x01(\x03R\x02at\x12\x1b\n" +
-	"\tlink_name\x18\x04 \x01(\tR\blinkName\"\x95\x01\n" +
+	"\tlink_name\x18\x04 \x01(\tR\blinkName\"X\n" +
+	"\x19PendingJoinRequestRequest\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
+	"\x04user\x18\x02 \x01(\x04R\x04user\"I\n" +
+	"\x1aPendingJoinRequestResponse\x12+\n" +
+	"\x04link\x18\x01 \x01(\v2\x17.kith.v1.InviteLinkItemR\x04link\"\x95\x01\n" +
 	"\x18DecideJoinRequestRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
@@ -2919,7 +3231,7 @@ func file_actors_feature_groups_moderation_proto_rawDescGZIP() []byte {
 	return file_actors_feature_groups_moderation_proto_rawDescData
 }
 
-var file_actors_feature_groups_moderation_proto_msgTypes = make([]protoimpl.MessageInfo, 51)
+var file_actors_feature_groups_moderation_proto_msgTypes = make([]protoimpl.MessageInfo, 56)
 var file_actors_feature_groups_moderation_proto_goTypes = []any{
 	(*CreateCustomRoleRequest)(nil),     // 0: kith.v1.CreateCustomRoleRequest
 	(*CreateCustomRoleResponse)(nil),    // 1: kith.v1.CreateCustomRoleResponse
@@ -2935,65 +3247,77 @@ var file_actors_feature_groups_moderation_proto_goTypes = []any{
 	(*RestrictMemberResponse)(nil),      // 11: kith.v1.RestrictMemberResponse
 	(*SanctionEndsRequest)(nil),         // 12: kith.v1.SanctionEndsRequest
 	(*SanctionEndsResponse)(nil),        // 13: kith.v1.SanctionEndsResponse
-	(*MemberAttribute)(nil),             // 14: kith.v1.MemberAttribute
-	(*SetMemberAttributesRequest)(nil),  // 15: kith.v1.SetMemberAttributesRequest
-	(*SetMemberAttributesResponse)(nil), // 16: kith.v1.SetMemberAttributesResponse
-	(*AskToJoinRequest)(nil),            // 17: kith.v1.AskToJoinRequest
-	(*AskToJoinResponse)(nil),           // 18: kith.v1.AskToJoinResponse
-	(*WithdrawJoinRequestRequest)(nil),  // 19: kith.v1.WithdrawJoinRequestRequest
-	(*WithdrawJoinRequestResponse)(nil), // 20: kith.v1.WithdrawJoinRequestResponse
-	(*ListJoinRequestsRequest)(nil),     // 21: kith.v1.ListJoinRequestsRequest
-	(*ListJoinRequestsResponse)(nil),    // 22: kith.v1.ListJoinRequestsResponse
-	(*JoinRequestItem)(nil),             // 23: kith.v1.JoinRequestItem
-	(*DecideJoinRequestRequest)(nil),    // 24: kith.v1.DecideJoinRequestRequest
-	(*DecideJoinRequestResponse)(nil),   // 25: kith.v1.DecideJoinRequestResponse
-	(*OwnJoinRequestsRequest)(nil),      // 26: kith.v1.OwnJoinRequestsRequest
-	(*OwnJoinRequestsResponse)(nil),     // 27: kith.v1.OwnJoinRequestsResponse
-	(*NoteJoinRequestRequest)(nil),      // 28: kith.v1.NoteJoinRequestRequest
-	(*NoteJoinRequestResponse)(nil),     // 29: kith.v1.NoteJoinRequestResponse
-	(*EndJoinRequestsRequest)(nil),      // 30: kith.v1.EndJoinRequestsRequest
-	(*EndJoinRequestsResponse)(nil),     // 31: kith.v1.EndJoinRequestsResponse
-	(*CreateInviteLinkRequest)(nil),     // 32: kith.v1.CreateInviteLinkRequest
-	(*CreateInviteLinkResponse)(nil),    // 33: kith.v1.CreateInviteLinkResponse
-	(*ListInviteLinksRequest)(nil),      // 34: kith.v1.ListInviteLinksRequest
-	(*ListInviteLinksResponse)(nil),     // 35: kith.v1.ListInviteLinksResponse
-	(*InviteLinkItem)(nil),              // 36: kith.v1.InviteLinkItem
-	(*RevokeInviteLinkRequest)(nil),     // 37: kith.v1.RevokeInviteLinkRequest
-	(*RevokeInviteLinkResponse)(nil),    // 38: kith.v1.RevokeInviteLinkResponse
-	(*AdminLogRequest)(nil),             // 39: kith.v1.AdminLogRequest
-	(*AdminLogResponse)(nil),            // 40: kith.v1.AdminLogResponse
-	(*PurgeAdminLogRequest)(nil),        // 41: kith.v1.PurgeAdminLogRequest
-	(*PurgeAdminLogResponse)(nil),       // 42: kith.v1.PurgeAdminLogResponse
-	(*CustomRolesChanged)(nil),          // 43: kith.v1.CustomRolesChanged
-	(*OwnRightsChanged)(nil),            // 44: kith.v1.OwnRightsChanged
-	(*JoinRequestsChanged)(nil),         // 45: kith.v1.JoinRequestsChanged
-	(*JoinRequestEnded)(nil),            // 46: kith.v1.JoinRequestEnded
-	(*MemberAttributes)(nil),            // 47: kith.v1.MemberAttributes
-	(*Applicant)(nil),                   // 48: kith.v1.Applicant
-	(*OwnJoinRequest)(nil),              // 49: kith.v1.OwnJoinRequest
-	(*InviteLink)(nil),                  // 50: kith.v1.InviteLink
-	(Right_Kind)(0),                     // 51: kith.v1.Right.Kind
-	(AdminLogEntry_What)(0),             // 52: kith.v1.AdminLogEntry.What
-	(*AdminLogEntry)(nil),               // 53: kith.v1.AdminLogEntry
+	(*MemberStatusesRequest)(nil),       // 14: kith.v1.MemberStatusesRequest
+	(*MemberStatusesResponse)(nil),      // 15: kith.v1.MemberStatusesResponse
+	(*MemberStatus)(nil),                // 16: kith.v1.MemberStatus
+	(*MemberAttribute)(nil),             // 17: kith.v1.MemberAttribute
+	(*SetMemberAttributesRequest)(nil),  // 18: kith.v1.SetMemberAttributesRequest
+	(*SetMemberAttributesResponse)(nil), // 19: kith.v1.SetMemberAttributesResponse
+	(*AskToJoinRequest)(nil),            // 20: kith.v1.AskToJoinRequest
+	(*AskToJoinResponse)(nil),           // 21: kith.v1.AskToJoinResponse
+	(*WithdrawJoinRequestRequest)(nil),  // 22: kith.v1.WithdrawJoinRequestRequest
+	(*WithdrawJoinRequestResponse)(nil), // 23: kith.v1.WithdrawJoinRequestResponse
+	(*ListJoinRequestsRequest)(nil),     // 24: kith.v1.ListJoinRequestsRequest
+	(*ListJoinRequestsResponse)(nil),    // 25: kith.v1.ListJoinRequestsResponse
+	(*JoinRequestItem)(nil),             // 26: kith.v1.JoinRequestItem
+	(*PendingJoinRequestRequest)(nil),   // 27: kith.v1.PendingJoinRequestRequest
+	(*PendingJoinRequestResponse)(nil),  // 28: kith.v1.PendingJoinRequestResponse
+	(*DecideJoinRequestRequest)(nil),    // 29: kith.v1.DecideJoinRequestRequest
+	(*DecideJoinRequestResponse)(nil),   // 30: kith.v1.DecideJoinRequestResponse
+	(*OwnJoinRequestsRequest)(nil),      // 31: kith.v1.OwnJoinRequestsRequest
+	(*OwnJoinRequestsResponse)(nil),     // 32: kith.v1.OwnJoinRequestsResponse
+	(*NoteJoinRequestRequest)(nil),      // 33: kith.v1.NoteJoinRequestRequest
+	(*NoteJoinRequestResponse)(nil),     // 34: kith.v1.NoteJoinRequestResponse
+	(*EndJoinRequestsRequest)(nil),      // 35: kith.v1.EndJoinRequestsRequest
+	(*EndJoinRequestsResponse)(nil),     // 36: kith.v1.EndJoinRequestsResponse
+	(*CreateInviteLinkRequest)(nil),     // 37: kith.v1.CreateInviteLinkRequest
+	(*CreateInviteLinkResponse)(nil),    // 38: kith.v1.CreateInviteLinkResponse
+	(*ListInviteLinksRequest)(nil),      // 39: kith.v1.ListInviteLinksRequest
+	(*ListInviteLinksResponse)(nil),     // 40: kith.v1.ListInviteLinksResponse
+	(*InviteLinkItem)(nil),              // 41: kith.v1.InviteLinkItem
+	(*RevokeInviteLinkRequest)(nil),     // 42: kith.v1.RevokeInviteLinkRequest
+	(*RevokeInviteLinkResponse)(nil),    // 43: kith.v1.RevokeInviteLinkResponse
+	(*AdminLogRequest)(nil),             // 44: kith.v1.AdminLogRequest
+	(*AdminLogResponse)(nil),            // 45: kith.v1.AdminLogResponse
+	(*PurgeAdminLogRequest)(nil),        // 46: kith.v1.PurgeAdminLogRequest
+	(*PurgeAdminLogResponse)(nil),       // 47: kith.v1.PurgeAdminLogResponse
+	(*CustomRolesChanged)(nil),          // 48: kith.v1.CustomRolesChanged
+	(*OwnRightsChanged)(nil),            // 49: kith.v1.OwnRightsChanged
+	(*JoinRequestsChanged)(nil),         // 50: kith.v1.JoinRequestsChanged
+	(*JoinRequestEnded)(nil),            // 51: kith.v1.JoinRequestEnded
+	(*MemberAttributes)(nil),            // 52: kith.v1.MemberAttributes
+	(*Applicant)(nil),                   // 53: kith.v1.Applicant
+	(*OwnJoinRequest)(nil),              // 54: kith.v1.OwnJoinRequest
+	(*InviteLink)(nil),                  // 55: kith.v1.InviteLink
+	(Right_Kind)(0),                     // 56: kith.v1.Right.Kind
+	(Role)(0),                           // 57: kith.v1.Role
+	(*Restriction)(nil),                 // 58: kith.v1.Restriction
+	(AdminLogEntry_What)(0),             // 59: kith.v1.AdminLogEntry.What
+	(*AdminLogEntry)(nil),               // 60: kith.v1.AdminLogEntry
 }
 var file_actors_feature_groups_moderation_proto_depIdxs = []int32{
-	51, // 0: kith.v1.CreateCustomRoleRequest.allows:type_name -> kith.v1.Right.Kind
-	51, // 1: kith.v1.CreateCustomRoleRequest.denies:type_name -> kith.v1.Right.Kind
-	51, // 2: kith.v1.ChangeCustomRoleRequest.allows:type_name -> kith.v1.Right.Kind
-	51, // 3: kith.v1.ChangeCustomRoleRequest.denies:type_name -> kith.v1.Right.Kind
-	51, // 4: kith.v1.RestrictMemberRequest.denies:type_name -> kith.v1.Right.Kind
-	14, // 5: kith.v1.SetMemberAttributesRequest.attributes:type_name -> kith.v1.MemberAttribute
-	23, // 6: kith.v1.ListJoinRequestsResponse.requests:type_name -> kith.v1.JoinRequestItem
-	36, // 7: kith.v1.CreateInviteLinkResponse.link:type_name -> kith.v1.InviteLinkItem
-	36, // 8: kith.v1.ListInviteLinksResponse.links:type_name -> kith.v1.InviteLinkItem
-	52, // 9: kith.v1.AdminLogRequest.kinds:type_name -> kith.v1.AdminLogEntry.What
-	53, // 10: kith.v1.AdminLogResponse.acts:type_name -> kith.v1.AdminLogEntry
-	14, // 11: kith.v1.MemberAttributes.attributes:type_name -> kith.v1.MemberAttribute
-	12, // [12:12] is the sub-list for method output_type
-	12, // [12:12] is the sub-list for method input_type
-	12, // [12:12] is the sub-list for extension type_name
-	12, // [12:12] is the sub-list for extension extendee
-	0,  // [0:12] is the sub-list for field type_name
+	56, // 0: kith.v1.CreateCustomRoleRequest.allows:type_name -> kith.v1.Right.Kind
+	56, // 1: kith.v1.CreateCustomRoleRequest.denies:type_name -> kith.v1.Right.Kind
+	56, // 2: kith.v1.ChangeCustomRoleRequest.allows:type_name -> kith.v1.Right.Kind
+	56, // 3: kith.v1.ChangeCustomRoleRequest.denies:type_name -> kith.v1.Right.Kind
+	56, // 4: kith.v1.RestrictMemberRequest.denies:type_name -> kith.v1.Right.Kind
+	16, // 5: kith.v1.MemberStatusesResponse.statuses:type_name -> kith.v1.MemberStatus
+	57, // 6: kith.v1.MemberStatus.role:type_name -> kith.v1.Role
+	56, // 7: kith.v1.MemberStatus.rights:type_name -> kith.v1.Right.Kind
+	58, // 8: kith.v1.MemberStatus.restriction:type_name -> kith.v1.Restriction
+	17, // 9: kith.v1.SetMemberAttributesRequest.attributes:type_name -> kith.v1.MemberAttribute
+	26, // 10: kith.v1.ListJoinRequestsResponse.requests:type_name -> kith.v1.JoinRequestItem
+	41, // 11: kith.v1.PendingJoinRequestResponse.link:type_name -> kith.v1.InviteLinkItem
+	41, // 12: kith.v1.CreateInviteLinkResponse.link:type_name -> kith.v1.InviteLinkItem
+	41, // 13: kith.v1.ListInviteLinksResponse.links:type_name -> kith.v1.InviteLinkItem
+	59, // 14: kith.v1.AdminLogRequest.kinds:type_name -> kith.v1.AdminLogEntry.What
+	60, // 15: kith.v1.AdminLogResponse.acts:type_name -> kith.v1.AdminLogEntry
+	17, // 16: kith.v1.MemberAttributes.attributes:type_name -> kith.v1.MemberAttribute
+	17, // [17:17] is the sub-list for method output_type
+	17, // [17:17] is the sub-list for method input_type
+	17, // [17:17] is the sub-list for extension type_name
+	17, // [17:17] is the sub-list for extension extendee
+	0,  // [0:17] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_groups_moderation_proto_init() }
@@ -3010,7 +3334,7 @@ func file_actors_feature_groups_moderation_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_groups_moderation_proto_rawDesc), len(file_actors_feature_groups_moderation_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   51,
+			NumMessages:   56,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -143,6 +143,32 @@ func (m *SanctionEndsResponse) CloneVT() *SanctionEndsResponse {
 	return ProtoClone(m).(*SanctionEndsResponse)
 }
 
+func (m *MemberStatusesRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *MemberStatusesRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *MemberStatusesRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *MemberStatusesRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *MemberStatusesRequest) CloneVT() *MemberStatusesRequest {
+	return ProtoClone(m).(*MemberStatusesRequest)
+}
+
+func (m *MemberStatusesResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *MemberStatusesResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *MemberStatusesResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *MemberStatusesResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *MemberStatusesResponse) CloneVT() *MemberStatusesResponse {
+	return ProtoClone(m).(*MemberStatusesResponse)
+}
+
+func (m *MemberStatus) SizeVT() int                                  { return ProtoSize(m) }
+func (m *MemberStatus) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
+func (m *MemberStatus) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
+func (m *MemberStatus) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
+func (m *MemberStatus) CloneVT() *MemberStatus                       { return ProtoClone(m).(*MemberStatus) }
+
 func (m *MemberAttribute) SizeVT() int                { return ProtoSize(m) }
 func (m *MemberAttribute) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
 func (m *MemberAttribute) MarshalToSizedBufferVT(b []byte) (int, error) {
@@ -234,6 +260,26 @@ func (m *JoinRequestItem) MarshalToSizedBufferVT(b []byte) (int, error) {
 }
 func (m *JoinRequestItem) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
 func (m *JoinRequestItem) CloneVT() *JoinRequestItem  { return ProtoClone(m).(*JoinRequestItem) }
+
+func (m *PendingJoinRequestRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *PendingJoinRequestRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *PendingJoinRequestRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *PendingJoinRequestRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *PendingJoinRequestRequest) CloneVT() *PendingJoinRequestRequest {
+	return ProtoClone(m).(*PendingJoinRequestRequest)
+}
+
+func (m *PendingJoinRequestResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *PendingJoinRequestResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *PendingJoinRequestResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *PendingJoinRequestResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *PendingJoinRequestResponse) CloneVT() *PendingJoinRequestResponse {
+	return ProtoClone(m).(*PendingJoinRequestResponse)
+}
 
 func (m *DecideJoinRequestRequest) SizeVT() int                { return ProtoSize(m) }
 func (m *DecideJoinRequestRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }

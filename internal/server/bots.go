@@ -10,7 +10,7 @@ func (n *Node) botService() service {
 		Open: func() (err error) {
 			n.Bots, err = botapi.New(botapi.Deps{
 				Registry: n.registry, Node: n.Host, Tenants: n.Tenants, Files: n.Files, Pool: n.outbound,
-				Requests: n.requests, Now: monotonicNow, Log: n.Log, Metrics: n.Metrics,
+				Requests: n.requests, Now: monotonicNow, Log: n.Log, Metrics: n.Metrics, PublicURL: n.PublicURL,
 			})
 			return err
 		},

@@ -21,5 +21,5 @@ func TestBotProfile_ChangesOneFieldAtATime(t *testing.T) {
 
 	ann := s.clientFor(t, "ann")
 	ann.call("Bots.Get", `{"bot_id":%q}`, b.UserID).Want(t, 200, `{"name":"Shop","description":"Press Start"}`)
-	ann.call("Profiles.Get", `{"user_id":%q}`, b.UserID).Want(t, 200, "Sells shirts")
+	ann.call("People.Get", `{"user_ids":[%q]}`, b.UserID).Want(t, 200, "Sells shirts")
 }

@@ -37,6 +37,8 @@ type bot struct {
 	*pb.Bot
 	caller entity.Caller // caller.Number is the bot's ID in the Bot API
 	policy *policy.Policy
+
+	tenantName string
 }
 
 func (b *bot) user() *User {
@@ -126,7 +128,7 @@ func (s *Service) readBot(ref entity.Ref) (b *bot, active bool, err error) {
 	if loaded.GetBot() == nil {
 		return nil, false, errUnauthorized
 	}
-	b = &bot{Bot: loaded.Bot, caller: entity.BotCaller(ref.Tenant, loaded.Bot.Info.BotId), policy: tenant.Policy}
+	b = &bot{Bot: loaded.Bot, caller: entity.BotCaller(ref.Tenant, loaded.Bot.Info.BotId), policy: tenant.Policy, tenantName: tenant.Name}
 	b.caller.Limited = loaded.Limited
 	return b, loaded.Active && !tenant.Suspended, nil
 }

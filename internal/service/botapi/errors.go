@@ -55,6 +55,7 @@ var (
 	errMethodNotFound = newError(http.StatusNotFound, "method not found")
 	errChatNotFound   = badRequest("chat not found")
 	errUserNotFound   = badRequest("user not found")
+	errMemberNotFound = badRequest("member not found")
 	errTextEmpty      = badRequest("message text is empty")
 	errCannotEdit     = badRequest("message can't be edited")
 	errCannotDelete   = badRequest("message can't be deleted")
@@ -95,6 +96,13 @@ var errorsByReason = map[string]*apiError{
 	// Files and other content.
 
 	// Chat members.
+	"group_member_not_found":    errMemberNotFound,
+	"cannot_remove_self":        badRequest("can't restrict self"),
+	"cannot_moderate_self":      badRequest("can't restrict self"),
+	"cannot_moderate_owner":     badRequest("can't remove chat owner"),
+	"cannot_moderate_admin":     badRequest("user is an administrator of the chat"),
+	"cannot_moderate_moderator": badRequest("user is an administrator of the chat"),
+	"join_request_not_found":    badRequest("HIDE_REQUESTER_MISSING"),
 
 	// Inline mode.
 

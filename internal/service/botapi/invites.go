@@ -77,7 +77,7 @@ func (r *request) findOwnLink(conversation uint64, token string) (*pb.InviteLink
 // in "...".
 func (r *request) renderInviteLink(conversation uint64, link *pb.InviteLinkItem, creator *User) *ChatInviteLink {
 	return &ChatInviteLink{
-		InviteLink: fmt.Sprintf("%s#/c/%d/join/%s", r.ClientURL(r.bot.caller.Tenant), conversation, cmp.Or(link.Token, "...")),
+		InviteLink: fmt.Sprintf("%s/#/c/%d/join/%s", r.PublicURL(r.bot.tenantName), conversation, cmp.Or(link.Token, "...")),
 		Creator:    creator, CreatesJoinRequest: link.NeedsApproval, Name: link.Name, ExpireDate: link.Until / 1000, MemberLimit: link.MaxUses,
 	}
 }

@@ -12,6 +12,14 @@ func listMethods() []*method {
 		newMethod("setMyCommands", setMyCommands),
 		newMethod("getMyCommands", getMyCommands),
 		newMethod("deleteMyCommands", deleteMyCommands),
+		newMethod("setMyName", setMyName),
+		newMethod("getMyName", getMyName),
+		newMethod("setMyDescription", setMyDescription),
+		newMethod("getMyDescription", getMyDescription),
+		newMethod("setMyShortDescription", setMyShortDescription),
+		newMethod("getMyShortDescription", getMyShortDescription),
+		newMethod("setChatMenuButton", setChatMenuButton),
+		newMethod("getChatMenuButton", getChatMenuButton),
 
 		// Updates.
 
@@ -26,6 +34,20 @@ func listMethods() []*method {
 		// Files and other content.
 
 		// Chats and their members.
+		newMethod("getChat", getChat),
+		newMethod("leaveChat", leaveChat),
+		newMethod("pinChatMessage", pinChatMessage),
+		newMethod("unpinChatMessage", unpinChatMessage),
+		newMethod("getChatMember", getChatMember),
+		newMethod("getChatAdministrators", getChatAdministrators),
+		newMethod("getChatMemberCount", getChatMemberCount),
+		newMethod("banChatMember", banChatMember),
+		newMethod("unbanChatMember", unbanChatMember),
+		newMethod("restrictChatMember", restrictChatMember),
+		newMethod("createChatInviteLink", createChatInviteLink),
+		newMethod("revokeChatInviteLink", revokeChatInviteLink),
+		newMethod("approveChatJoinRequest", approveChatJoinRequest),
+		newMethod("declineChatJoinRequest", declineChatJoinRequest),
 
 		// Inline mode and drafts.
 
@@ -57,6 +79,8 @@ func methodsByName() map[string]*method {
 	for _, m := range listMethods() {
 		byName[strings.ToLower(m.name)] = m
 	}
+	// Telegram still accepts these old names.
+	byName["kickchatmember"], byName["getchatmemberscount"] = byName["banchatmember"], byName["getchatmembercount"]
 	return byName
 }
 

@@ -26,6 +26,8 @@ var updateRenderers = map[pb.BotUpdate_Kind]updateRenderer{
 	// Polls.
 
 	// Chat members.
+	pb.BotUpdate_MY_CHAT_MEMBER:    renderMyChatMember,
+	pb.BotUpdate_CHAT_JOIN_REQUEST: renderJoinRequest,
 
 	// Inline mode.
 

@@ -40,6 +40,8 @@ type Deps struct {
 	Now      func() time.Time // the clock for rate limits
 	Log      *slog.Logger
 	Metrics  prometheus.Registerer
+
+	PublicURL func(tenant string) string // returns the base of a tenant's links
 }
 
 // Service serves the Bot API and issues bot tokens. It is safe for concurrent use.

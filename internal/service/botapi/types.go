@@ -15,6 +15,8 @@ type Update struct {
 	// Polls.
 
 	// Chat members.
+	MyChatMember    *ChatMemberUpdated `json:"my_chat_member,omitempty"`
+	ChatJoinRequest *ChatJoinRequest   `json:"chat_join_request,omitempty"`
 
 	// Inline mode.
 
