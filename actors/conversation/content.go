@@ -24,8 +24,7 @@ func ValidateContent(v entity.Viewer, c *pb.Content, own ...string) error {
 	if c.GetEncrypted() != nil || v.Self().Kind == pb.Kind_CONVERSATION && Of(v).GetEncrypted() {
 		return validateEncrypted(v, c)
 	}
-	p := v.Policy()
-	if err := validateSize(c, maxContentBytes.Of(p)); err != nil {
+	if err := validateSize(c, maxContentBytes.Of(v)); err != nil {
 		return err
 	}
 	switch t := c.GetType().(type) {
@@ -37,19 +36,19 @@ func ValidateContent(v entity.Viewer, c *pb.Content, own ...string) error {
 	case *pb.Content_Text:
 		return validateText(v, t.Text, own)
 	case *pb.Content_Image:
-		return validateImage(p, t.Image)
+		return validateImage(v, t.Image)
 	case *pb.Content_Voice:
-		return validateVoice(t.Voice)
+		return validateVoice(v, t.Voice)
 	case *pb.Content_Video:
-		return validateVideo(p, t.Video)
+		return validateVideo(v, t.Video)
 	case *pb.Content_Album:
-		return validateAlbum(p, t.Album)
+		return validateAlbum(v, t.Album)
 	case *pb.Content_Post:
 		return validatePost(v, t.Post, own)
 	case *pb.Content_SharedPost:
 		return validateShared(t.SharedPost)
 	case *pb.Content_File:
-		return firstError(validateMedia(t.File.GetMedia()), validateCaption(p, t.File.GetCaption()))
+		return validateFile(v, t.File)
 	case *pb.Content_Sticker:
 		return validateMedia(t.Sticker.GetMedia())
 	case *pb.Content_Link:
@@ -101,7 +100,7 @@ func validatePost(v entity.Viewer, post *pb.Post, own []string) error {
 			return err
 		}
 	}
-	return firstError(validateItems(v.Policy(), post.Items), validateEntities(v, post.Text.GetEntities(), units, own))
+	return firstError(validateItems(v, post.Items), validateEntities(v, post.Text.GetEntities(), units, own))
 }
 
 func validateShared(link *pb.SharedPost) error {
@@ -186,30 +185,17 @@ func TruncateText(v entity.Viewer, text string) string {
 }
 
 // PlainText returns the text or caption of c, or "" if it has neither.
-func PlainText(c *pb.Content) string {
+func PlainText(c *pb.Content) string { return TextOf(c).GetText() }
+
+// TextOf returns the formatted text or caption of c, or nil if it can have neither.
+func TextOf(c *pb.Content) *pb.Text {
 	switch t := c.GetType().(type) {
 	case *pb.Content_Text:
-		return t.Text.GetText()
-	case *pb.Content_Image:
-		return t.Image.GetCaption()
-	case *pb.Content_Video:
-		return t.Video.GetCaption()
-	case *pb.Content_File:
-		return t.File.GetCaption()
-	case *pb.Content_Album:
-		return t.Album.GetCaption()
+		return t.Text
 	case *pb.Content_Post:
-		return t.Post.GetText().GetText()
+		return t.Post.GetText()
 	}
-	return ""
-}
-
-// TextOf returns the formatted text of a text message or post, and nil for other content.
-func TextOf(c *pb.Content) *pb.Text {
-	if post := c.GetPost(); post != nil {
-		return post.Text
-	}
-	return c.GetText()
+	return c.Caption()
 }
 
 // MentionedUsers returns the distinct user IDs that a message mentions, in order. It returns nil for a
@@ -231,11 +217,18 @@ func UTF16Units(s string) (n int) {
 	return n
 }
 
-func validateCaption(p *policy.Policy, s string) error {
-	if n := UTF16Units(s); n > maxCaptionUTF16.Of(p) {
-		return errCaptionTooLong.With(maxCaptionUTF16.Of(p))
+// captioned is content that can have a caption, such as an image.
+type captioned interface {
+	GetCaption() string
+	GetCaptionEntities() []*pb.TextEntity
+}
+
+func validateCaption(v entity.Viewer, c captioned) error {
+	units := UTF16Units(c.GetCaption())
+	if units > maxCaptionUTF16.Of(v) {
+		return errCaptionTooLong.With(maxCaptionUTF16.Of(v))
 	}
-	return nil
+	return validateEntities(v, c.GetCaptionEntities(), units, nil)
 }
 
 // validateLocation checks the coordinates. The condition is negated so that it also rejects NaN.

@@ -30,16 +30,17 @@ func RequireContent(v entity.Viewer, c *pb.Content) error {
 // RequiredRights returns the rights other than SEND that are needed to send c. Polls are stored as text,
 // so the polls feature checks SEND_POLLS itself.
 func RequiredRights(c *pb.Content) (needs Rights) {
-	texts := [2]string{PlainText(c)}
+	text := TextOf(c)
+	texts := [2]string{text.GetText()}
 	switch t := c.GetType().(type) {
 	case nil: // A newer client could render an unknown type as anything.
 		return NewRights(pb.Right_SEND_IMAGES, pb.Right_SEND_VIDEOS, pb.Right_SEND_VOICE, pb.Right_SEND_FILES, pb.Right_SEND_LINKS)
 	case *pb.Content_Text:
-		if needs = rightsForEntities(t.Text.GetEntities()); t.Text.GetPreview() != nil {
-			needs |= NewRights(pb.Right_SEND_LINKS)
+		if t.Text.GetPreview() != nil {
+			needs = NewRights(pb.Right_SEND_LINKS)
 		}
 	case *pb.Content_Post:
-		if needs = rightsForEntities(t.Post.GetText().GetEntities()); t.Post.GetLink() != nil {
+		if t.Post.GetLink() != nil {
 			needs = NewRights(pb.Right_SEND_LINKS)
 		}
 	case *pb.Content_Link, *pb.Content_SharedPost:
@@ -52,7 +53,7 @@ func RequiredRights(c *pb.Content) (needs Rights) {
 	if hasLink(texts[0]) || hasLink(texts[1]) {
 		needs |= NewRights(pb.Right_SEND_LINKS)
 	}
-	return needs | rightsForFiles(fileSlots(c))
+	return needs | rightsForEntities(text.GetEntities()) | rightsForFiles(fileSlots(c))
 }
 
 func rightsForEntities(marks []*pb.TextEntity) Rights {
@@ -75,7 +76,7 @@ func rightsForFiles(all []fileSlot) (needs Rights) {
 			}
 			needs |= NewRights(pb.Right_SEND_IMAGES) | rightsForText(in.GetCaption())
 		case *pb.Video:
-			needs |= NewRights(pb.Right_SEND_VIDEOS) | rightsForText(in.GetCaption())
+			needs |= NewRights(pb.Right_SEND_VIDEOS) | rightsForText(in.GetCaption()) | rightsForEntities(in.GetCaptionEntities())
 		case *pb.Voice:
 			needs |= NewRights(pb.Right_SEND_VOICE)
 		case *pb.File:

@@ -31,6 +31,8 @@ const (
 	maxWaveform = 256
 	// maxFileNameBytes matches the name length limit of most file systems.
 	maxFileNameBytes = 255
+	// maxAudioTagChars limits a title or performer, which clients show in place of a file name.
+	maxAudioTagChars = 255
 )
 
 // IsFile reports whether a ref names a file on this server. Other refs belong to the app.
@@ -52,7 +54,8 @@ func ParseFileRef(v entity.Viewer, ref string) (owner, id uint64) {
 
 // AcceptContent validates client-supplied content and returns it with the server's file metadata in place
 // of the client's. Each file must belong to the caller or appear in replaced, which is the previous
-// content of an edited message, or nil. It queries the caller's entity only if there are new files.
+// content of an edited message, the content of a FileSource, or nil. It queries the caller's entity only if
+// there are new files.
 func AcceptContent(tx *entity.Tx, c, replaced *pb.Content) (*pb.Content, error) {
 	if err := ValidateContent(tx, c); err != nil {
 		return nil, err
@@ -265,47 +268,53 @@ func SanitizeFileName(name string) string {
 	return cmp.Or(strings.Trim(name, ". "), "file")
 }
 
-func validateImage(p *policy.Policy, image *pb.Image) error {
+func validateImage(v entity.Viewer, image *pb.Image) error {
 	if image.GetOnce() && !IsFile(image.Media.GetRef()) {
 		return entity.ErrFieldInvalid.With("image.once", "requires an image that was uploaded to this server")
 	}
-	return firstError(validateMedia(image.GetMedia()), validateCaption(p, image.GetCaption()))
+	return firstError(validateMedia(image.GetMedia()), validateCaption(v, image))
 }
 
 // validateEmbeddedImage validates an image that is used as a video poster or an album item.
 func validateEmbeddedImage(image *pb.Image) error {
-	if image.Once || image.Caption != "" {
+	if image.Once || image.Caption != "" || len(image.CaptionEntities) > 0 {
 		return errInvalidEmbeddedImage
 	}
 	return validateMedia(image.Media)
 }
 
-func validateVideo(p *policy.Policy, video *pb.Video) error {
+func validateVideo(v entity.Viewer, video *pb.Video) error {
 	if video.GetPoster() != nil {
 		if err := validateEmbeddedImage(video.Poster); err != nil {
 			return err
 		}
 	}
-	return firstError(validateMedia(video.GetMedia()), validateCaption(p, video.GetCaption()))
+	return firstError(validateMedia(video.GetMedia()), validateCaption(v, video))
 }
 
-func validateVoice(voice *pb.Voice) error {
+func validateVoice(v entity.Viewer, voice *pb.Voice) error {
 	if len(voice.GetWaveform()) > maxWaveform {
 		return entity.ErrTooManyItems.With("voice.waveform", maxWaveform)
 	}
-	return validateMedia(voice.GetMedia())
+	return firstError(validateMedia(voice.GetMedia()), validateCaption(v, voice))
 }
 
-func validateAlbum(p *policy.Policy, album *pb.Album) error {
+func validateFile(v entity.Viewer, file *pb.File) error {
+	return firstError(validateMedia(file.GetMedia()), validateCaption(v, file),
+		ValidateTextField("file.audio.title", file.GetAudio().GetTitle(), maxAudioTagChars),
+		ValidateTextField("file.audio.performer", file.GetAudio().GetPerformer(), maxAudioTagChars))
+}
+
+func validateAlbum(v entity.Viewer, album *pb.Album) error {
 	if n := len(album.GetItems()); n < 2 || n > maxAlbumItems {
 		return errInvalidAlbumSize.With(maxAlbumItems)
 	}
-	return firstError(validateItems(p, album.Items), validateCaption(p, album.Caption))
+	return firstError(validateItems(v, album.Items), validateCaption(v, album))
 }
 
-func validateItems(p *policy.Policy, items []*pb.Album_Item) error {
+func validateItems(v entity.Viewer, items []*pb.Album_Item) error {
 	for _, item := range items {
-		err := validateVideo(p, item.GetVideo())
+		err := validateVideo(v, item.GetVideo())
 		if image := item.GetImage(); image != nil {
 			err = validateEmbeddedImage(image)
 		}

@@ -78,6 +78,8 @@ func MaskSpoilers(c *pb.Content) *pb.Content {
 		rest = slices.DeleteFunc(rest, func(e *pb.TextEntity) bool { return s.Offset <= e.Offset && e.Offset+e.Length <= end })
 	}
 	c = c.CloneVT()
-	TextOf(c).Text, TextOf(c).Entities = string(utf16.Decode(units)), rest
+	masked := TextOf(c)
+	masked.Text, masked.Entities = string(utf16.Decode(units)), rest
+	c.SetCaption(masked) // For a caption, TextOf returns a copy.
 	return c
 }

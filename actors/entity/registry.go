@@ -46,6 +46,11 @@ func (r *Registry) WithSecret(s Secret) *Registry {
 	return &keyed
 }
 
+// KeyedHash is like View.KeyedHash, for services. All nodes of a cluster compute the same hash.
+func (r *Registry) KeyedHash(t Tenant, purpose string, parts ...string) []byte {
+	return r.secret.mac(purpose, t, parts...)
+}
+
 // A featureCheck is a Check and the name of the feature that registered it.
 type featureCheck struct {
 	feature string

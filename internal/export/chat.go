@@ -240,7 +240,7 @@ func (w *writer) plainText(sent *pb.MessageSent) string {
 	case *pb.Content_Image:
 		return named("Photo", t.Image.GetCaption())
 	case *pb.Content_Voice:
-		return named("Voice message")
+		return named("Voice message", t.Voice.GetCaption())
 	case *pb.Content_Video:
 		return named("Video", t.Video.GetCaption())
 	case *pb.Content_Album:

@@ -77,7 +77,7 @@ func flag(tx *entity.Tx, req *pb.FlagMessageRequest) (*pb.FlagMessageResponse, e
 		subject.Type = pb.CaseSubject_POST
 	}
 	// Staff get only the text that the detector read. Attachments need a report by a recipient.
-	text := cmp.Or(conversation.TextOf(sent.Content), &pb.Text{Text: conversation.PlainText(sent.Content)})
+	text := cmp.Or(conversation.TextOf(sent.Content), &pb.Text{})
 	trust.Report(tx, &pb.FileReportRequest{
 		Subject: subject, About: e.By,
 		Report:   &pb.CaseEntry{Reason: req.Reason, Text: req.Note, StaffOnly: true},

@@ -67,8 +67,8 @@ func forward(tx *entity.Tx, req *pb.ForwardRequest) (*pb.ForwardResponse, error)
 	if err != nil {
 		return nil, err
 	}
-	if ok, err := user.SpendQuota(tx, "forwards", user.DailyQuota(maxForwarded.Of(tx)), len(lent.Messages)); !ok {
-		return nil, cmp.Or[error](err, errDailyForwardLimitReached)
+	if err := spendForwards(tx, len(lent.Messages)); err != nil {
+		return nil, err
 	}
 	resp, named := &pb.ForwardResponse{}, attributableAuthors(tx, lent.Messages)
 	taken := map[uint64]*pb.RecordCopiesRequest{}
@@ -81,7 +81,7 @@ func forward(tx *entity.Tx, req *pb.ForwardRequest) (*pb.ForwardResponse, error)
 		if !slices.Contains(named, whose.By) {
 			whose = &pb.Forwarded{At: whose.At, Ephemeral: whose.Ephemeral}
 		}
-		seq := conversation.Send(tx, &pb.MessageSent{Content: content, Forwarded: whose, Generated: m.Generated})
+		seq := conversation.Send(tx, &pb.MessageSent{Content: content, Forwarded: whose, Generated: m.Generated, Silent: req.Silent})
 		copiedFrom.Put(tx, pb.ForwardedFromKey{Seq: seq}, &pb.ForwardedFrom{ConversationId: m.ConversationId, Seq: m.Seq})
 		of := cmp.Or(taken[m.ConversationId], &pb.RecordCopiesRequest{})
 		of.Seqs, of.Copies = append(of.Seqs, m.Seq), append(of.Copies, &pb.ForwardedCopy{ConversationId: tx.Self().ID, Seq: seq})
@@ -91,6 +91,13 @@ func forward(tx *entity.Tx, req *pb.ForwardRequest) (*pb.ForwardResponse, error)
 		tellConversation(tx, id, taken[id])
 	}
 	return resp, nil
+}
+
+func spendForwards(tx *entity.Tx, n int) error {
+	if ok, err := user.SpendQuota(tx, "forwards", user.DailyQuota(maxForwarded.Of(tx)), n); !ok {
+		return cmp.Or[error](err, errDailyForwardLimitReached)
+	}
+	return nil
 }
 
 // fetchOriginals reads the messages from the source conversation, which may also be the destination.
@@ -195,7 +202,7 @@ func copyOf(v entity.Viewer, seq uint64, scope entity.ReadScope) (*pb.ForwardedM
 		Forwarded: &pb.Forwarded{By: message.By, At: message.At, Ephemeral: sent.AutoDeleteSeconds != 0},
 	}
 	if from, ok := copiedFrom.Get(v, pb.ForwardedFromKey{Seq: seq}); ok {
-		lent.ConversationId, lent.Seq, lent.Forwarded = from.ConversationId, from.Seq, sent.Forwarded
+		lent.ConversationId, lent.Seq, lent.Forwarded = from.ConversationId, from.Seq, cmp.Or(sent.Forwarded, lent.Forwarded)
 	}
 	if lent.Generated != nil {
 		lent.Generated.More = false // The full text is available only from the original.
@@ -272,9 +279,10 @@ func revokeCopies(tx *entity.Tx, req *pb.RevokeCopiesRequest) (*pb.RevokeCopiesR
 		case !req.OnlyName:
 			conversation.RevokeAsServer(tx, seq)
 		case conversation.MessageExists(tx, seq):
-			sent := tx.Event(seq).Body.(*pb.MessageSent).CloneVT()
-			sent.Forwarded.By = ""
-			tx.Rewrite(seq, sent)
+			if sent := tx.Event(seq).Body.(*pb.MessageSent).CloneVT(); sent.Forwarded != nil { // nil for reused files
+				sent.Forwarded.By = ""
+				tx.Rewrite(seq, sent)
+			}
 		}
 	}
 	return &pb.RevokeCopiesResponse{}, nil

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"crypto/rand"
-	"errors"
 	"io"
 	"path"
 
@@ -21,13 +20,20 @@ func (s *Service) StoreReduced(who entity.Caller, baseName string, image []byte)
 		return "", nil, err
 	}
 	_, mime := media.Sniff(bytes.NewReader(image), int64(len(image)))
-	begun, err := s.Begin(who, &pb.BeginFileRequest{RequestId: rand.Text(), Name: baseName + "." + path.Base(mime), Mime: mime, Bytes: uint64(len(image))})
+	return s.Put(who, &pb.BeginFileRequest{Name: baseName + "." + path.Base(mime), Mime: mime, Bytes: uint64(len(image))}, bytes.NewReader(image))
+}
+
+// Put uploads a whole file for who, and returns its ref and metadata. It sets the request ID of req.
+func (s *Service) Put(who entity.Caller, req *pb.BeginFileRequest, body io.Reader) (string, *pb.FileMetadata, error) {
+	req.RequestId = rand.Text()
+	begun, err := s.Begin(who, req)
 	if err != nil {
 		return "", nil, err
 	}
-	if _, err := s.appendChunk(who, ownedUpload{s, who, begun.Ref}, Chunk{Body: func(context.Context) io.Reader { return bytes.NewReader(image) }}); err != nil {
-		_, deleteErr := call[*pb.DeleteFileResponse](s, who, &pb.DeleteFileRequest{Ref: begun.Ref}) // It would count toward max_uploads.
-		return "", nil, errors.Join(err, deleteErr)
+	if _, err := s.appendChunk(who, ownedUpload{s, who, begun.Ref}, Chunk{Body: func(context.Context) io.Reader { return body }}); err != nil {
+		// The upload would count toward max_uploads.
+		_ = ownedUpload{s, who, begun.Ref}.cancel() // A rejected upload is already gone, and any other expires.
+		return "", nil, err
 	}
 	stored, err := call[*pb.UploadResponse](s, who, &pb.UploadRequest{Ref: begun.Ref})
 	return begun.Ref, stored.GetFile().GetMetadata(), err

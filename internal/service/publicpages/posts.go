@@ -44,7 +44,7 @@ func (req *Request) post(item *pb.PostItem) (*post, *entity.Error) {
 	name := req.name(item.By)
 	p.Author, p.Named = cmp.Or(name, req.Language.Say("A member")), name != ""
 	p.Initial, p.Hue = initial(p.Author), hue(p.Author)
-	text := cmp.Or(conversation.TextOf(content), &pb.Text{Text: p.words})
+	text := cmp.Or(conversation.TextOf(content), &pb.Text{})
 	marked := func(as string) bool {
 		return slices.ContainsFunc(text.Entities, func(e *pb.TextEntity) bool { return e.Type == as })
 	}

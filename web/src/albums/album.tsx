@@ -2,6 +2,7 @@
 
 import { call } from '../api/socket.ts';
 import type { PostItem } from '../api/types.gen.ts';
+import { textOf } from '../files/content.ts';
 import { openFilePicker } from '../files/picker.ts';
 import { uploadProgress } from '../files/common.tsx';
 import { cancel } from '../files/send.ts';
@@ -11,7 +12,7 @@ import { me } from '../store/state.ts';
 import { formatNumber, t } from '../i18n/all.ts';
 import { useQuery, useAuthors, usePagedQuery } from '../tribes/queries.ts';
 import { toPost } from '../tribes/common.tsx';
-import { ratios, textOf } from '../tribes/post.tsx';
+import { ratios } from '../tribes/post.tsx';
 import { loadActions, itemCountLabel, Thumbnail, affectsAlbum, type Album } from './common.tsx';
 import { strings } from './strings.ts';
 

@@ -3,6 +3,7 @@
 
 import { call } from '../api/socket.ts';
 import type { ListAlbumsRequest, PostItem } from '../api/types.gen.ts';
+import { textOf } from '../files/content.ts';
 import { useFile } from '../files/fetch.ts';
 import { useBlur } from '../files/common.tsx';
 import { Icon } from '../ui/icons.tsx';
@@ -10,7 +11,6 @@ import { toTribe } from '../route.ts';
 import { dialog } from '../store/state.ts';
 import { usePagedQuery } from '../tribes/queries.ts';
 import { EmptyState, toPost, type Rights } from '../tribes/common.tsx';
-import { textOf } from '../tribes/post.tsx';
 import { loadActions, itemCountLabel, Thumbnail, affectsAlbum, type Album } from './common.tsx';
 import { strings } from './strings.ts';
 

@@ -1,13 +1,13 @@
 // Extracts all text, URLs and contact details from a message, including any that its bubble hides.
 
 import type { Content } from '../api/types.gen.ts';
-import { captionOf, itemsOf, linkOf } from '../files/content.ts';
+import { captionOf, itemsOf, linkOf, textOf } from '../files/content.ts';
 
 const some = (all: (string | undefined)[]) => [...new Set(all.filter((text): text is string => Boolean(text)))];
 
 export function extractText(c: Content) {
   const [text, link] = [c.text ?? c.post?.text, linkOf(c)];
-  const hidden = text?.entities?.filter((e) => e.type === 'link').map((e) => e.value) ?? [];
+  const hidden = textOf(c).entities?.filter((e) => e.type === 'link').map((e) => e.value) ?? [];
   const point = c.location && `${c.location.latitude ?? 0}, ${c.location.longitude ?? 0}`;
   return {
     texts: some([

@@ -15,7 +15,8 @@ import { strings } from './strings.ts';
 export const isAudioFile = (content: Content) => content.file?.media?.mime?.startsWith('audio/');
 
 export function AudioFile(props: AttachmentProps & { stop?: boolean }) {
-  const { name, media } = props.content.file!;
+  const { name, media, audio: tags } = props.content.file!;
+  const title = [tags?.performer, tags?.title || name || t.file].filter(Boolean).join(' – ');
   const place = attachmentPlace(media!.ref, props.conversation, props.message!);
   const audio = useRef<HTMLAudioElement>(null);
   const stopStreaming = useRef<() => void>(undefined);
@@ -37,10 +38,11 @@ export function AudioFile(props: AttachmentProps & { stop?: boolean }) {
     pauseOthers(audio.current!);
     audio.current!.play().catch(() => {}); // Rejects when the source is set. Playback then starts by itself.
   };
+  const summary = `${tags?.duration_ms ? `${formatPlayTime(tags.duration_ms)} · ` : ''}${formatBytes(media!.bytes ?? 0)}`;
   const tabIndex = props.stop ? 0 : -1;
   const [elapsed, total] = [formatPlayTime(currentTime * 1000), formatPlayTime(duration * 1000)];
   return (
-    <div class="line audio" role="group" aria-label={name || t.file}>
+    <div class="line audio" role="group" aria-label={title}>
       <audio ref={audio} onPlay={update} onPause={update} onTimeUpdate={update} onDurationChange={update} />
       <button
         class="sign"
@@ -57,10 +59,10 @@ export function AudioFile(props: AttachmentProps & { stop?: boolean }) {
         onClick={() => download(place, name).catch((e) => setError(toFileError(e)))}
       >
         <span class="sr">{strings.download}: </span>
-        <Name name={name || t.file} />
+        <Name name={title} />
       </button>
       {error.value || !Number.isFinite(duration) ? (
-        <span class="says cut num">{error.value ? strings.troubles[error.value] : formatBytes(media!.bytes ?? 0)}</span>
+        <span class="says cut num">{error.value ? strings.troubles[error.value] : summary}</span>
       ) : (
         <span class="says num">
           {elapsed}

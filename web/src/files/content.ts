@@ -1,6 +1,6 @@
 // Content accessors and layout for messages with attachments. Part of the initial bundle.
 
-import type { AlbumItem, Content } from '../api/types.gen.ts';
+import type { AlbumItem, Content, Text } from '../api/types.gen.ts';
 
 /** itemsOf returns a message's images and videos, excluding view-once photos. */
 export const itemsOf = (c: Content = {}): AlbumItem[] =>
@@ -25,15 +25,21 @@ export const maxEncryptedBytes = 100 * 2 ** 20;
 
 const captioned = ['image', 'video', 'album', 'file'] as const;
 
-export const captionOf = (c: Content = {}) =>
-  (c.image ?? c.video ?? c.album ?? c.file)?.caption ?? c.post?.text?.text ?? '';
+/** textOf returns the formatted text or caption of any content. */
+export function textOf(c: Content = {}): Text {
+  const media = c.image ?? c.video ?? c.album ?? c.file ?? c.voice;
+  return c.text ?? c.post?.text ?? { text: media?.caption ?? '', entities: media?.caption_entities };
+}
+
+export const captionOf = (c: Content = {}) => (!c.text && textOf(c).text) || '';
 
 /** takesCaption reports whether a sent message's caption can be edited. */
 export const takesCaption = (c: Content = {}) => captioned.some((kind) => c[kind]) && !c.image?.once;
 
+/** withCaption returns the content with a new, unformatted caption. */
 export function withCaption(c: Content, caption: string): Content {
   const kind = captioned.find((k) => c[k]);
-  return kind ? { [kind]: { ...c[kind], caption } } : c;
+  return kind ? { [kind]: { ...c[kind], caption, caption_entities: undefined } } : c;
 }
 
 /**

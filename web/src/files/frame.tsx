@@ -6,7 +6,7 @@ import { Lazy } from '../ui/lazy.tsx';
 import { MessageText } from '../messages/message-text.tsx';
 import type { Message } from '../store/log.ts';
 import type { OutboxItem } from '../store/outbox.ts';
-import { captionOf, itemsOf, layout } from './content.ts';
+import { captionOf, itemsOf, layout, textOf } from './content.ts';
 
 /** frameOf returns the CSS class and style for a bubble with attachments. */
 export function frameOf(content: Content) {
@@ -27,13 +27,13 @@ export interface AttachmentProps {
 const load = () => import('./attachment.tsx');
 
 export function AttachmentFrame(carrier: AttachmentProps) {
-  const text = captionOf(carrier.content);
+  const caption = textOf(carrier.content);
   return (
     <>
       <div class="room">
         <Lazy load={load} what="Attachment" props={carrier} quiet />
       </div>
-      {text && <MessageText said={{ text }} />}
+      {caption.text && <MessageText said={caption} />}
     </>
   );
 }

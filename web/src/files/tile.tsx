@@ -2,7 +2,7 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
-import type { AlbumItem, Image } from '../api/types.gen.ts';
+import type { AlbumItem, Image, Video } from '../api/types.gen.ts';
 import { engine } from '../encryption/state.ts';
 import { Icon } from '../ui/icons.tsx';
 import type { Message } from '../store/log.ts';
@@ -12,7 +12,7 @@ import type { Size } from './cache.ts';
 import { attachmentPlace, isFinal, loadFile, toFileError, useFile } from './fetch.ts';
 import type { AttachmentProps } from './frame.tsx';
 import { formatPlayTime, FileErrorLabel, useBlur, useOutboxUrl } from './common.tsx';
-import { isHosted, itemsOf } from './content.ts';
+import { isEncryptedFile, isHosted, itemsOf } from './content.ts';
 import { isCovered } from './slides.ts';
 import { strings } from './strings.ts';
 
@@ -20,6 +20,10 @@ import { strings } from './strings.ts';
 const small = 320;
 /** Thumbnails are static, so GIFs within these limits are fetched in full to keep their animation. */
 const [movingBytes, movingPixels] = [5e6, 4e6];
+
+/** isInlineVideo reports whether a tile shows the video itself: a small one that is an animation or has no poster. */
+const isInlineVideo = (video?: Video) =>
+  video && (video.animation || !video.poster) && (video.media?.bytes ?? 0) <= movingBytes;
 
 function sizeFor(box: DOMRectReadOnly, { width = 1, height = 1, media }: Image): Size {
   if (media?.mime === 'image/gif' && (media.bytes ?? 0) <= movingBytes && width * height <= movingPixels) return '';
@@ -41,8 +45,10 @@ interface Props extends Omit<AttachmentProps, 'content'> {
  * stop, and `open` overrides the click action.
  */
 export function Tile({ item, index, grow, stop, label, open, conversation, message, sending }: Props) {
+  const clip = message && isInlineVideo(item.video) && !isEncryptedFile(item.video?.media?.ref) ? item.video : undefined;
+  const loops = clip?.animation && !matchMedia('(prefers-reduced-motion: reduce)').matches;
   const image = item.image ?? item.video?.poster;
-  const ref = image?.media?.ref;
+  const ref = (clip ?? image)?.media?.ref;
   const foreign = message && !isHosted((item.image ?? item.video)?.media?.ref); // The file is hosted by another app.
   const ours = message && !foreign && isHosted(ref);
   const covered = isCovered(message);
@@ -54,7 +60,7 @@ export function Tile({ item, index, grow, stop, label, open, conversation, messa
       (seen) => {
         const last = seen.at(-1)!;
         far.value = !last.isIntersecting;
-        size.value = last.isIntersecting && image ? sizeFor(last.boundingClientRect, image) : undefined;
+        size.value = far.value ? undefined : clip ? '' : image && sizeFor(last.boundingClientRect, image);
       },
       { root: box.current!.closest('.scroll'), rootMargin: '100% 0px' },
     );
@@ -93,7 +99,7 @@ export function Tile({ item, index, grow, stop, label, open, conversation, messa
       onClick={click}
     >
       {blur && !isFinal(troubled) && <img src={blur} alt="" />}
-      {src && <img src={src} alt="" draggable={false} />}
+      {src && (clip ? <video src={src} autoplay={loops} loop muted playsInline /> : <img src={src} alt="" draggable={false} />)}
       {troubled ? (
         <FileErrorLabel trouble={troubled} />
       ) : covered ? (
@@ -101,7 +107,7 @@ export function Tile({ item, index, grow, stop, label, open, conversation, messa
           <Icon name="hourglass" />
           <span>{strings.uncover}</span>
         </span>
-      ) : (
+      ) : loops ? (<span class="pill">GIF</span>) : (
         item.video &&
         message && (
           <>

@@ -15,7 +15,8 @@ import type { Message } from '../store/log.ts';
 import { dialog, nameOf, person } from '../store/state.ts';
 import { onEvent } from '../store/sync.ts';
 import { formatDateTime, t } from '../i18n/index.ts';
-import { captionOf } from './content.ts';
+import { maskSpoilers } from '../messages/spans.ts';
+import { textOf } from './content.ts';
 import {
   attachmentPlace,
   download,
@@ -186,7 +187,7 @@ function Viewer({
       act();
     }
   };
-  const caption = captionOf(message.body.content);
+  const caption = maskSpoilers(textOf(message.body.content));
   return (
     <dialog
       class="viewer"

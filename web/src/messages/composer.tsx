@@ -86,7 +86,7 @@ export const editable = (d: Dialog, { by, body, at }: Message) =>
   !isPoll(body) &&
   (isSaved(d) || stillEditable(at));
 
-/** isPlain reports whether text is sent as typed. Captions have no entities, and a model reads Markdown itself. */
+/** isPlain reports whether text is sent as typed. Captions are typed without formatting, and a model reads Markdown itself. */
 const isPlain = (conversation: number, edits?: Message) =>
   takesCaption(edits?.body.content) || isAssistant(dialog(conversation)?.peer);
 

@@ -1,7 +1,7 @@
 // One-line message previews for the chat list, quotes and the pinned bar.
 
 import type { MessageSent } from '../api/types.gen.ts';
-import { captionOf } from '../files/content.ts';
+import { textOf } from '../files/content.ts';
 import { t } from '../i18n/index.ts';
 import { maskSpoilers } from './spans.ts';
 
@@ -23,10 +23,11 @@ export function fullPreviewText(message: MessageSent | undefined): string {
   if (message.generated?.notice) return t.noAnswer; // The notice is untranslated and may mention self-harm.
   if (message.generated)
     return c.text?.text?.replace(/^.*<\/think>\s*|\*\*|#{2,6} | ?\[\d+\]/gs, '').replaceAll('\n', ' ') ?? '';
-  if (c.text) return pollOf(message) ? `${t.poll}: ${pollOf(message)}` : maskSpoilers(c.text).replaceAll('\n', ' ');
+  const text = maskSpoilers(textOf(c)).replaceAll('\n', ' ');
+  if (c.text) return pollOf(message) ? `${t.poll}: ${pollOf(message)}` : text;
   if (c.post)
     return (
-      maskSpoilers(c.post.text).replaceAll('\n', ' ') ||
+      text ||
       (c.post.items ? (c.post.items[0]!.video ? t.video : t.photo) : (c.post.link?.url ?? t.post))
     );
   if (c.shared_post) return t.post;
@@ -38,9 +39,8 @@ export function fullPreviewText(message: MessageSent | undefined): string {
       ? t.video
       : c.album
         ? t.album
-        : c.file && (truncate(c.file.name) || t.file);
-  if (kind) return captionOf(c) ? `${kind} · ${captionOf(c).replaceAll('\n', ' ')}` : kind;
-  if (c.voice) return t.voice;
+        : c.voice ? t.voice : c.file && (truncate(c.file.name) || t.file);
+  if (kind) return text ? `${kind} · ${text}` : kind;
   if (c.sticker) return `${truncate(c.sticker.emoji)} ${t.sticker}`.trim();
   if (c.link) return truncate(c.link.title || c.link.url) || t.link;
   if (c.location) return truncate(c.location.name) || t.location;

@@ -2,6 +2,7 @@
 // sync replaces it.
 
 import type { DialogItem, DialogState, Event, MessageSent, Role } from '../api/types.gen.ts';
+import { textOf } from '../files/content.ts';
 import { beginsAfter, isMessage, type Log, type Message } from './log.ts';
 import { serverNow } from './time.ts';
 
@@ -16,7 +17,7 @@ export const rank: Record<Role, number> = { ROLE_UNSPECIFIED: 0, MEMBER: 1, ADMI
 /** mentions reports whether a message mentions a user, by name or, in a group, with @all. */
 const mentions = ({ content, forwarded }: MessageSent, user: string, group: boolean) =>
   !forwarded &&
-  content?.text?.entities?.some(
+  textOf(content).entities?.some(
     (e) => (e.type === 'mention' && e.value === user) || (group && e.type === 'mention_all'),
   );
 

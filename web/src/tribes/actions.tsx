@@ -2,7 +2,7 @@
 
 import { useSignal } from '@preact/signals';
 import type { CommentItem, PostItem } from '../api/types.gen.ts';
-import { takesCaption } from '../files/content.ts';
+import { takesCaption, textOf } from '../files/content.ts';
 import { openRemind } from '../catchup/entry.ts';
 import { openMenu, type MenuItem, type menuPosition } from '../ui/menu.tsx';
 import { report } from '../cases/open.ts';
@@ -19,7 +19,7 @@ import { t } from '../i18n/all.ts';
 import { samePost } from './activity.ts';
 import { favourites } from './state.ts';
 import { toList, toPost, type Rights } from './common.tsx';
-import { authorOf, isAlbum, textOf } from './post.tsx';
+import { authorOf, isAlbum } from './post.tsx';
 import type { ThreadContext } from './thread.tsx';
 import { translate } from './translation.tsx';
 import { strings } from './strings.ts';

@@ -4,7 +4,7 @@ import { effect, signal, useSignal, type Signal } from '@preact/signals';
 import { call } from '../api/socket.ts';
 import type { AudienceItem, Content, PostItem, Readers, ReadersKind } from '../api/types.gen.ts';
 import { PreviewBar, useDraftPreview } from '../cards/draft-preview.tsx';
-import { itemsOf, takesCaption, withCaption } from '../files/content.ts';
+import { itemsOf, takesCaption, withCaption, textOf } from '../files/content.ts';
 import { openFilePicker } from '../files/picker.ts';
 import { inspectFile, type PickedFile } from '../files/inspect.ts';
 import { formatPlayTime, useObjectUrl } from '../files/common.tsx';
@@ -26,7 +26,7 @@ import { formatNumber, t } from '../i18n/all.ts';
 import { useQuery } from './queries.ts';
 import { useField } from './field.tsx';
 import { media, type Rights } from './common.tsx';
-import { readersOf, textOf } from './post.tsx';
+import { readersOf } from './post.tsx';
 import { withHashtags } from './tags.ts';
 import { strings } from './strings.ts';
 

@@ -6,7 +6,7 @@ import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import { call } from '../api/socket.ts';
 import type { CommentItem, Content, PostItem, ReadersKind } from '../api/types.gen.ts';
 import { answersModule } from '../assistant/entry.tsx';
-import { captionOf, itemsOf, refOf, linkOf } from '../files/content.ts';
+import { itemsOf, refOf, linkOf, textOf } from '../files/content.ts';
 import { LinkCard } from '../cards/link-card.tsx';
 import { AttachmentFrame } from '../files/frame.tsx';
 import { StickerFrame, stickerOf } from '../stickers/entry.tsx';
@@ -78,7 +78,6 @@ export const icons: Record<ReadersKind, IconName> = {
 export const readersOf = (kind: ReadersKind | undefined, page: unknown) =>
   !kind || kind === 'KIND_UNSPECIFIED' || kind === 'MEMBERS' ? (page ? 'FOLLOWERS' : 'MEMBERS') : kind;
 
-export const textOf = (c: Content = {}) => c.text ?? c.post?.text ?? { text: captionOf(c) };
 
 export const isAlbum = (c?: Content) => Boolean(c?.text?.entities?.some((e) => e.type === 'album'));
 

@@ -6,6 +6,7 @@ import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import { call, connected, toApiError } from '../api/socket.ts';
 import { throttled } from '../api/throttle.ts';
 import type { CommentItem, ListCommentsRequest, ListCommentsResponse, PostItem } from '../api/types.gen.ts';
+import { textOf } from '../files/content.ts';
 import { Icon } from '../ui/icons.tsx';
 import { menuPosition } from '../ui/menu.tsx';
 import { asText, type RichText } from '../messages/entities.ts';
@@ -24,7 +25,7 @@ import { affectsVisibility, useQuery, useAuthors, useEvents, usePagedQuery, useP
 import { useField } from './field.tsx';
 import { recordVisit } from './state.ts';
 import { EmptyState, errorMessage, toList, AuthorAvatar, type Rights } from './common.tsx';
-import { authorOf, Body, SendStatus, Like, AuthorName, Post, FailedItems, textOf, usePost } from './post.tsx';
+import { authorOf, Body, SendStatus, Like, AuthorName, Post, FailedItems, usePost } from './post.tsx';
 import { Translation } from './translation.tsx';
 import { strings } from './strings.ts';
 
