@@ -185,6 +185,22 @@ func ReplyTarget(v entity.Viewer, to *pb.Reply) (*entity.Event, *pb.MessageSent,
 	return event, answered, nil
 }
 
+// SetReply validates to and sets the reply fields of message.
+func SetReply(tx *entity.Tx, message *pb.MessageSent, to *pb.Reply) error {
+	if to.GetSeq() == 0 {
+		return nil
+	}
+	answered, replied, err := ReplyTarget(tx, to)
+	if err != nil {
+		return err
+	}
+	message.ReplyTo, message.QuoteOffset, message.QuoteLength = to.Seq, to.QuoteOffset, to.QuoteLength
+	if AllMayRead(tx, to.Seq) {
+		message.Replied, message.RepliedBy = replied, answered.By
+	}
+	return nil
+}
+
 // AllMayRead reports whether every current member can see the event at seq, in which case its body can be
 // embedded in a broadcast event. It returns false if an exact check would be expensive; clients then fetch
 // the message.

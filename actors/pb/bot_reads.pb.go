@@ -330,6 +330,8 @@ type BotMessage struct {
 	Author        uint64                 `protobuf:"varint,3,opt,name=author,proto3" json:"author,omitempty"` // The user number, or 0 if the message shows no author.
 	Sent          *MessageSent           `protobuf:"bytes,4,opt,name=sent,proto3" json:"sent,omitempty"`
 	Replied       *BotMessage            `protobuf:"bytes,5,opt,name=replied,proto3" json:"replied,omitempty"` // The replied-to message, if the bot can see it.
+	Poll          *PollItem              `protobuf:"bytes,6,opt,name=poll,proto3" json:"poll,omitempty"`
+	OwnContact    bool                   `protobuf:"varint,7,opt,name=own_contact,json=ownContact,proto3" json:"own_contact,omitempty"` // Whether the message is a contact with the author's verified phone number.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -397,6 +399,20 @@ func (x *BotMessage) GetReplied() *BotMessage {
 		return x.Replied
 	}
 	return nil
+}
+
+func (x *BotMessage) GetPoll() *PollItem {
+	if x != nil {
+		return x.Poll
+	}
+	return nil
+}
+
+func (x *BotMessage) GetOwnContact() bool {
+	if x != nil {
+		return x.OwnContact
+	}
+	return false
 }
 
 // A BotUser is a user as a bot sees them.
@@ -488,7 +504,7 @@ var File_actors_feature_bots_bot_reads_proto protoreflect.FileDescriptor
 
 const file_actors_feature_bots_bot_reads_proto_rawDesc = "" +
 	"\n" +
-	"#actors/feature/bots/bot_reads.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a&actors/feature/messages/messages.proto\x1a\x17actors/pb/options.proto\"^\n" +
+	"#actors/feature/bots/bot_reads.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a&actors/feature/messages/messages.proto\x1a actors/feature/polls/polls.proto\x1a\x17actors/pb/options.proto\"^\n" +
 	"\x13BotReadBatchRequest\x121\n" +
 	"\x05chats\x18\x01 \x03(\v2\x1b.kith.v1.BotReadChatRequestR\x05chats\x12\x14\n" +
 	"\x05users\x18\x02 \x03(\x04R\x05users\"f\n" +
@@ -509,14 +525,17 @@ const file_actors_feature_bots_bot_reads_proto_rawDesc = "" +
 	"\busername\x18\x04 \x01(\tR\busername\x12\x12\n" +
 	"\x04peer\x18\x05 \x01(\x04R\x04peer\x12!\n" +
 	"\x04role\x18\x06 \x01(\x0e2\r.kith.v1.RoleR\x04role\x12/\n" +
-	"\bmessages\x18\a \x03(\v2\x13.kith.v1.BotMessageR\bmessages\"\x9f\x01\n" +
+	"\bmessages\x18\a \x03(\v2\x13.kith.v1.BotMessageR\bmessages\"\xe7\x01\n" +
 	"\n" +
 	"BotMessage\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x16\n" +
 	"\x06author\x18\x03 \x01(\x04R\x06author\x12(\n" +
 	"\x04sent\x18\x04 \x01(\v2\x14.kith.v1.MessageSentR\x04sent\x12-\n" +
-	"\areplied\x18\x05 \x01(\v2\x13.kith.v1.BotMessageR\areplied\"\xaf\x01\n" +
+	"\areplied\x18\x05 \x01(\v2\x13.kith.v1.BotMessageR\areplied\x12%\n" +
+	"\x04poll\x18\x06 \x01(\v2\x11.kith.v1.PollItemR\x04poll\x12\x1f\n" +
+	"\vown_contact\x18\a \x01(\bR\n" +
+	"ownContact\"\xaf\x01\n" +
 	"\aBotUser\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x17\n" +
 	"\auser_id\x18\x02 \x01(\tR\x06userId\x12\x1d\n" +
@@ -554,6 +573,7 @@ var file_actors_feature_bots_bot_reads_proto_goTypes = []any{
 	(Conversation_Type)(0),       // 7: kith.v1.Conversation.Type
 	(Role)(0),                    // 8: kith.v1.Role
 	(*MessageSent)(nil),          // 9: kith.v1.MessageSent
+	(*PollItem)(nil),             // 10: kith.v1.PollItem
 }
 var file_actors_feature_bots_bot_reads_proto_depIdxs = []int32{
 	2,  // 0: kith.v1.BotReadBatchRequest.chats:type_name -> kith.v1.BotReadChatRequest
@@ -564,17 +584,18 @@ var file_actors_feature_bots_bot_reads_proto_depIdxs = []int32{
 	5,  // 5: kith.v1.BotChat.messages:type_name -> kith.v1.BotMessage
 	9,  // 6: kith.v1.BotMessage.sent:type_name -> kith.v1.MessageSent
 	5,  // 7: kith.v1.BotMessage.replied:type_name -> kith.v1.BotMessage
-	0,  // 8: kith.v1.BotReads.Batch:input_type -> kith.v1.BotReadBatchRequest
-	2,  // 9: kith.v1.BotReads.Chat:input_type -> kith.v1.BotReadChatRequest
-	3,  // 10: kith.v1.BotReads.User:input_type -> kith.v1.BotReadUserRequest
-	1,  // 11: kith.v1.BotReads.Batch:output_type -> kith.v1.BotReadBatchResponse
-	4,  // 12: kith.v1.BotReads.Chat:output_type -> kith.v1.BotChat
-	6,  // 13: kith.v1.BotReads.User:output_type -> kith.v1.BotUser
-	11, // [11:14] is the sub-list for method output_type
-	8,  // [8:11] is the sub-list for method input_type
-	8,  // [8:8] is the sub-list for extension type_name
-	8,  // [8:8] is the sub-list for extension extendee
-	0,  // [0:8] is the sub-list for field type_name
+	10, // 8: kith.v1.BotMessage.poll:type_name -> kith.v1.PollItem
+	0,  // 9: kith.v1.BotReads.Batch:input_type -> kith.v1.BotReadBatchRequest
+	2,  // 10: kith.v1.BotReads.Chat:input_type -> kith.v1.BotReadChatRequest
+	3,  // 11: kith.v1.BotReads.User:input_type -> kith.v1.BotReadUserRequest
+	1,  // 12: kith.v1.BotReads.Batch:output_type -> kith.v1.BotReadBatchResponse
+	4,  // 13: kith.v1.BotReads.Chat:output_type -> kith.v1.BotChat
+	6,  // 14: kith.v1.BotReads.User:output_type -> kith.v1.BotUser
+	12, // [12:15] is the sub-list for method output_type
+	9,  // [9:12] is the sub-list for method input_type
+	9,  // [9:9] is the sub-list for extension type_name
+	9,  // [9:9] is the sub-list for extension extendee
+	0,  // [0:9] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_bots_bot_reads_proto_init() }
@@ -584,6 +605,7 @@ func file_actors_feature_bots_bot_reads_proto_init() {
 	}
 	file_actors_conversation_conversation_proto_init()
 	file_actors_feature_messages_messages_proto_init()
+	file_actors_feature_polls_polls_proto_init()
 	file_actors_pb_options_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{

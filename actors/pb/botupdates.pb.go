@@ -252,6 +252,7 @@ type BotUpdate struct {
 	Members        []uint64               `protobuf:"varint,7,rep,packed,name=members,proto3" json:"members,omitempty"` // The numbers of the users who joined or left.
 	QueryId        string                 `protobuf:"bytes,8,opt,name=query_id,json=queryId,proto3" json:"query_id,omitempty"`
 	CallbackData   string                 `protobuf:"bytes,9,opt,name=callback_data,json=callbackData,proto3" json:"callback_data,omitempty"`
+	PollOptions    []uint32               `protobuf:"varint,56,rep,packed,name=poll_options,json=pollOptions,proto3" json:"poll_options,omitempty"` // The 1-based options of a vote. Empty if it was retracted.
 	OldStatus      BotUpdate_Status       `protobuf:"varint,10,opt,name=old_status,json=oldStatus,proto3,enum=kith.v1.BotUpdate_Status" json:"old_status,omitempty"`
 	NewStatus      BotUpdate_Status       `protobuf:"varint,11,opt,name=new_status,json=newStatus,proto3,enum=kith.v1.BotUpdate_Status" json:"new_status,omitempty"`
 	unknownFields  protoimpl.UnknownFields
@@ -351,6 +352,13 @@ func (x *BotUpdate) GetCallbackData() string {
 	return ""
 }
 
+func (x *BotUpdate) GetPollOptions() []uint32 {
+	if x != nil {
+		return x.PollOptions
+	}
+	return nil
+}
+
 func (x *BotUpdate) GetOldStatus() BotUpdate_Status {
 	if x != nil {
 		return x.OldStatus
@@ -372,7 +380,7 @@ const file_actors_feature_botupdates_botupdates_proto_rawDesc = "" +
 	"*actors/feature/botupdates/botupdates.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"H\n" +
 	"\x18EnqueueBotUpdatesRequest\x12,\n" +
 	"\aupdates\x18\x01 \x03(\v2\x12.kith.v1.BotUpdateR\aupdates\"\x1b\n" +
-	"\x19EnqueueBotUpdatesResponse\"\xa5\x06\n" +
+	"\x19EnqueueBotUpdatesResponse\"\xc8\x06\n" +
 	"\tBotUpdate\x12+\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x17.kith.v1.BotUpdate.KindR\x04kind\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12'\n" +
@@ -382,7 +390,8 @@ const file_actors_feature_botupdates_botupdates_proto_rawDesc = "" +
 	"\x04user\x18\x06 \x01(\x04R\x04user\x12\x18\n" +
 	"\amembers\x18\a \x03(\x04R\amembers\x12\x19\n" +
 	"\bquery_id\x18\b \x01(\tR\aqueryId\x12#\n" +
-	"\rcallback_data\x18\t \x01(\tR\fcallbackData\x128\n" +
+	"\rcallback_data\x18\t \x01(\tR\fcallbackData\x12!\n" +
+	"\fpoll_options\x188 \x03(\rR\vpollOptions\x128\n" +
 	"\n" +
 	"old_status\x18\n" +
 	" \x01(\x0e2\x19.kith.v1.BotUpdate.StatusR\toldStatus\x128\n" +

@@ -3,6 +3,24 @@
 
 package pb
 
+func (m *OwnsNumberRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *OwnsNumberRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *OwnsNumberRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *OwnsNumberRequest) UnmarshalVT(b []byte) error  { return ProtoMerge(m, b) }
+func (m *OwnsNumberRequest) CloneVT() *OwnsNumberRequest { return ProtoClone(m).(*OwnsNumberRequest) }
+
+func (m *OwnsNumberResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *OwnsNumberResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *OwnsNumberResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *OwnsNumberResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *OwnsNumberResponse) CloneVT() *OwnsNumberResponse {
+	return ProtoClone(m).(*OwnsNumberResponse)
+}
+
 func (m *SaveContactRequest) SizeVT() int                { return ProtoSize(m) }
 func (m *SaveContactRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
 func (m *SaveContactRequest) MarshalToSizedBufferVT(b []byte) (int, error) {

@@ -175,7 +175,7 @@ func (x Generated_Ending) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Generated_Ending.Descriptor instead.
 func (Generated_Ending) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{55, 0}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{57, 0}
 }
 
 type SendRequest struct {
@@ -188,8 +188,9 @@ type SendRequest struct {
 	// The auto-delete timer that the client showed to the sender. If the timer has since been extended or
 	// turned off, the call fails with `auto_delete_timer_changed`. Zero skips the check.
 	AutoDeleteSeconds uint32       `protobuf:"varint,6,opt,name=auto_delete_seconds,json=autoDeleteSeconds,proto3" json:"auto_delete_seconds,omitempty"`
-	Silent            bool         `protobuf:"varint,7,opt,name=silent,proto3" json:"silent,omitempty"` // Notify the recipients without a sound.
-	Markup            *ReplyMarkup `protobuf:"bytes,8,opt,name=markup,proto3" json:"markup,omitempty"`  // Only bots can set it.
+	FileSource        *FileSource  `protobuf:"bytes,56,opt,name=file_source,json=fileSource,proto3" json:"file_source,omitempty"` // Lets a bot send the files of another user. Ignored for other callers.
+	Silent            bool         `protobuf:"varint,7,opt,name=silent,proto3" json:"silent,omitempty"`                           // Notify the recipients without a sound.
+	Markup            *ReplyMarkup `protobuf:"bytes,8,opt,name=markup,proto3" json:"markup,omitempty"`                            // Only bots can set it.
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -266,6 +267,13 @@ func (x *SendRequest) GetAutoDeleteSeconds() uint32 {
 	return 0
 }
 
+func (x *SendRequest) GetFileSource() *FileSource {
+	if x != nil {
+		return x.FileSource
+	}
+	return nil
+}
+
 func (x *SendRequest) GetSilent() bool {
 	if x != nil {
 		return x.Silent
@@ -335,6 +343,60 @@ func (x *Readers) GetUserIds() []string {
 	return nil
 }
 
+// A FileSource is the message from which a bot takes another user's files. The rules of Forward apply, so
+// the new message is deleted with its source.
+type FileSource struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *FileSource) Reset() {
+	*x = FileSource{}
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FileSource) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FileSource) ProtoMessage() {}
+
+func (x *FileSource) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FileSource.ProtoReflect.Descriptor instead.
+func (*FileSource) Descriptor() ([]byte, []int) {
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *FileSource) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+func (x *FileSource) GetSeq() uint64 {
+	if x != nil {
+		return x.Seq
+	}
+	return 0
+}
+
 type SendResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The new message's seq, which identifies it within the conversation.
@@ -346,7 +408,7 @@ type SendResponse struct {
 
 func (x *SendResponse) Reset() {
 	*x = SendResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[2]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -358,7 +420,7 @@ func (x *SendResponse) String() string {
 func (*SendResponse) ProtoMessage() {}
 
 func (x *SendResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[2]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -371,7 +433,7 @@ func (x *SendResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendResponse.ProtoReflect.Descriptor instead.
 func (*SendResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *SendResponse) GetSeq() uint64 {
@@ -401,7 +463,7 @@ type Reply struct {
 
 func (x *Reply) Reset() {
 	*x = Reply{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[3]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -413,7 +475,7 @@ func (x *Reply) String() string {
 func (*Reply) ProtoMessage() {}
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[3]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -426,7 +488,7 @@ func (x *Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reply.ProtoReflect.Descriptor instead.
 func (*Reply) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *Reply) GetSeq() uint64 {
@@ -461,13 +523,14 @@ type ForwardRequest struct {
 	Seqs              []uint64 `protobuf:"varint,3,rep,packed,name=seqs,proto3" json:"seqs,omitempty"`
 	ToConversationId  uint64   `protobuf:"varint,4,opt,name=to_conversation_id,json=toConversationId,proto3" json:"to_conversation_id,omitempty"`
 	AutoDeleteSeconds uint32   `protobuf:"varint,5,opt,name=auto_delete_seconds,json=autoDeleteSeconds,proto3" json:"auto_delete_seconds,omitempty"` // As in SendRequest.
+	Silent            bool     `protobuf:"varint,6,opt,name=silent,proto3" json:"silent,omitempty"`                                                  // As in SendRequest.
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
 
 func (x *ForwardRequest) Reset() {
 	*x = ForwardRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[4]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -479,7 +542,7 @@ func (x *ForwardRequest) String() string {
 func (*ForwardRequest) ProtoMessage() {}
 
 func (x *ForwardRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[4]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -492,7 +555,7 @@ func (x *ForwardRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardRequest.ProtoReflect.Descriptor instead.
 func (*ForwardRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ForwardRequest) GetConversationId() uint64 {
@@ -530,6 +593,13 @@ func (x *ForwardRequest) GetAutoDeleteSeconds() uint32 {
 	return 0
 }
 
+func (x *ForwardRequest) GetSilent() bool {
+	if x != nil {
+		return x.Silent
+	}
+	return false
+}
+
 type ForwardResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Seqs          []uint64               `protobuf:"varint,1,rep,packed,name=seqs,proto3" json:"seqs,omitempty"` // Seqs of the copies.
@@ -539,7 +609,7 @@ type ForwardResponse struct {
 
 func (x *ForwardResponse) Reset() {
 	*x = ForwardResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[5]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -551,7 +621,7 @@ func (x *ForwardResponse) String() string {
 func (*ForwardResponse) ProtoMessage() {}
 
 func (x *ForwardResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[5]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -564,7 +634,7 @@ func (x *ForwardResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardResponse.ProtoReflect.Descriptor instead.
 func (*ForwardResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ForwardResponse) GetSeqs() []uint64 {
@@ -584,7 +654,7 @@ type ReadForForwardRequest struct {
 
 func (x *ReadForForwardRequest) Reset() {
 	*x = ReadForForwardRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[6]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -596,7 +666,7 @@ func (x *ReadForForwardRequest) String() string {
 func (*ReadForForwardRequest) ProtoMessage() {}
 
 func (x *ReadForForwardRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[6]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -609,7 +679,7 @@ func (x *ReadForForwardRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadForForwardRequest.ProtoReflect.Descriptor instead.
 func (*ReadForForwardRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ReadForForwardRequest) GetConversationId() uint64 {
@@ -635,7 +705,7 @@ type ReadForForwardResponse struct {
 
 func (x *ReadForForwardResponse) Reset() {
 	*x = ReadForForwardResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[7]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -647,7 +717,7 @@ func (x *ReadForForwardResponse) String() string {
 func (*ReadForForwardResponse) ProtoMessage() {}
 
 func (x *ReadForForwardResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[7]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -660,7 +730,7 @@ func (x *ReadForForwardResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadForForwardResponse.ProtoReflect.Descriptor instead.
 func (*ReadForForwardResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ReadForForwardResponse) GetMessages() []*ForwardedMessage {
@@ -683,7 +753,7 @@ type ForwardedMessage struct {
 
 func (x *ForwardedMessage) Reset() {
 	*x = ForwardedMessage{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[8]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -695,7 +765,7 @@ func (x *ForwardedMessage) String() string {
 func (*ForwardedMessage) ProtoMessage() {}
 
 func (x *ForwardedMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[8]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -708,7 +778,7 @@ func (x *ForwardedMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardedMessage.ProtoReflect.Descriptor instead.
 func (*ForwardedMessage) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ForwardedMessage) GetConversationId() uint64 {
@@ -756,7 +826,7 @@ type IsProtectedRequest struct {
 
 func (x *IsProtectedRequest) Reset() {
 	*x = IsProtectedRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[9]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -768,7 +838,7 @@ func (x *IsProtectedRequest) String() string {
 func (*IsProtectedRequest) ProtoMessage() {}
 
 func (x *IsProtectedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[9]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -781,7 +851,7 @@ func (x *IsProtectedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IsProtectedRequest.ProtoReflect.Descriptor instead.
 func (*IsProtectedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *IsProtectedRequest) GetConversationId() uint64 {
@@ -808,7 +878,7 @@ type IsProtectedResponse struct {
 
 func (x *IsProtectedResponse) Reset() {
 	*x = IsProtectedResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[10]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -820,7 +890,7 @@ func (x *IsProtectedResponse) String() string {
 func (*IsProtectedResponse) ProtoMessage() {}
 
 func (x *IsProtectedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[10]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -833,7 +903,7 @@ func (x *IsProtectedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IsProtectedResponse.ProtoReflect.Descriptor instead.
 func (*IsProtectedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *IsProtectedResponse) GetYes() bool {
@@ -859,7 +929,7 @@ type MayAttributeRequest struct {
 
 func (x *MayAttributeRequest) Reset() {
 	*x = MayAttributeRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[11]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -871,7 +941,7 @@ func (x *MayAttributeRequest) String() string {
 func (*MayAttributeRequest) ProtoMessage() {}
 
 func (x *MayAttributeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[11]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -884,7 +954,7 @@ func (x *MayAttributeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MayAttributeRequest.ProtoReflect.Descriptor instead.
 func (*MayAttributeRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *MayAttributeRequest) GetUserId() string {
@@ -903,7 +973,7 @@ type MayAttributeResponse struct {
 
 func (x *MayAttributeResponse) Reset() {
 	*x = MayAttributeResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[12]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -915,7 +985,7 @@ func (x *MayAttributeResponse) String() string {
 func (*MayAttributeResponse) ProtoMessage() {}
 
 func (x *MayAttributeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[12]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -928,7 +998,7 @@ func (x *MayAttributeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MayAttributeResponse.ProtoReflect.Descriptor instead.
 func (*MayAttributeResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *MayAttributeResponse) GetYes() bool {
@@ -948,7 +1018,7 @@ type RecordCopiesRequest struct {
 
 func (x *RecordCopiesRequest) Reset() {
 	*x = RecordCopiesRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[13]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -960,7 +1030,7 @@ func (x *RecordCopiesRequest) String() string {
 func (*RecordCopiesRequest) ProtoMessage() {}
 
 func (x *RecordCopiesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[13]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -973,7 +1043,7 @@ func (x *RecordCopiesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordCopiesRequest.ProtoReflect.Descriptor instead.
 func (*RecordCopiesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *RecordCopiesRequest) GetSeqs() []uint64 {
@@ -998,7 +1068,7 @@ type RecordCopiesResponse struct {
 
 func (x *RecordCopiesResponse) Reset() {
 	*x = RecordCopiesResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[14]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1010,7 +1080,7 @@ func (x *RecordCopiesResponse) String() string {
 func (*RecordCopiesResponse) ProtoMessage() {}
 
 func (x *RecordCopiesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[14]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1023,7 +1093,7 @@ func (x *RecordCopiesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordCopiesResponse.ProtoReflect.Descriptor instead.
 func (*RecordCopiesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{15}
 }
 
 type RevokeCopiesRequest struct {
@@ -1036,7 +1106,7 @@ type RevokeCopiesRequest struct {
 
 func (x *RevokeCopiesRequest) Reset() {
 	*x = RevokeCopiesRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[15]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1048,7 +1118,7 @@ func (x *RevokeCopiesRequest) String() string {
 func (*RevokeCopiesRequest) ProtoMessage() {}
 
 func (x *RevokeCopiesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[15]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1061,7 +1131,7 @@ func (x *RevokeCopiesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeCopiesRequest.ProtoReflect.Descriptor instead.
 func (*RevokeCopiesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *RevokeCopiesRequest) GetSeqs() []uint64 {
@@ -1086,7 +1156,7 @@ type RevokeCopiesResponse struct {
 
 func (x *RevokeCopiesResponse) Reset() {
 	*x = RevokeCopiesResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[16]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1098,7 +1168,7 @@ func (x *RevokeCopiesResponse) String() string {
 func (*RevokeCopiesResponse) ProtoMessage() {}
 
 func (x *RevokeCopiesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[16]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1111,7 +1181,7 @@ func (x *RevokeCopiesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeCopiesResponse.ProtoReflect.Descriptor instead.
 func (*RevokeCopiesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{17}
 }
 
 type RevokeCopiesPageRequest struct {
@@ -1124,7 +1194,7 @@ type RevokeCopiesPageRequest struct {
 
 func (x *RevokeCopiesPageRequest) Reset() {
 	*x = RevokeCopiesPageRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[17]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1136,7 +1206,7 @@ func (x *RevokeCopiesPageRequest) String() string {
 func (*RevokeCopiesPageRequest) ProtoMessage() {}
 
 func (x *RevokeCopiesPageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[17]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1149,7 +1219,7 @@ func (x *RevokeCopiesPageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeCopiesPageRequest.ProtoReflect.Descriptor instead.
 func (*RevokeCopiesPageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *RevokeCopiesPageRequest) GetFrom() uint64 {
@@ -1174,7 +1244,7 @@ type RevokeCopiesPageResponse struct {
 
 func (x *RevokeCopiesPageResponse) Reset() {
 	*x = RevokeCopiesPageResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[18]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1186,7 +1256,7 @@ func (x *RevokeCopiesPageResponse) String() string {
 func (*RevokeCopiesPageResponse) ProtoMessage() {}
 
 func (x *RevokeCopiesPageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[18]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1199,7 +1269,7 @@ func (x *RevokeCopiesPageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeCopiesPageResponse.ProtoReflect.Descriptor instead.
 func (*RevokeCopiesPageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{19}
 }
 
 type EraseCopiesPageRequest struct {
@@ -1213,7 +1283,7 @@ type EraseCopiesPageRequest struct {
 
 func (x *EraseCopiesPageRequest) Reset() {
 	*x = EraseCopiesPageRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[19]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1225,7 +1295,7 @@ func (x *EraseCopiesPageRequest) String() string {
 func (*EraseCopiesPageRequest) ProtoMessage() {}
 
 func (x *EraseCopiesPageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[19]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1238,7 +1308,7 @@ func (x *EraseCopiesPageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseCopiesPageRequest.ProtoReflect.Descriptor instead.
 func (*EraseCopiesPageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *EraseCopiesPageRequest) GetMember() uint32 {
@@ -1270,7 +1340,7 @@ type EraseCopiesPageResponse struct {
 
 func (x *EraseCopiesPageResponse) Reset() {
 	*x = EraseCopiesPageResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[20]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1282,7 +1352,7 @@ func (x *EraseCopiesPageResponse) String() string {
 func (*EraseCopiesPageResponse) ProtoMessage() {}
 
 func (x *EraseCopiesPageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[20]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1295,7 +1365,7 @@ func (x *EraseCopiesPageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseCopiesPageResponse.ProtoReflect.Descriptor instead.
 func (*EraseCopiesPageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{21}
 }
 
 type EditRequest struct {
@@ -1314,7 +1384,7 @@ type EditRequest struct {
 
 func (x *EditRequest) Reset() {
 	*x = EditRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[21]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1326,7 +1396,7 @@ func (x *EditRequest) String() string {
 func (*EditRequest) ProtoMessage() {}
 
 func (x *EditRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[21]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1339,7 +1409,7 @@ func (x *EditRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditRequest.ProtoReflect.Descriptor instead.
 func (*EditRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *EditRequest) GetConversationId() uint64 {
@@ -1386,7 +1456,7 @@ type EditResponse struct {
 
 func (x *EditResponse) Reset() {
 	*x = EditResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[22]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1398,7 +1468,7 @@ func (x *EditResponse) String() string {
 func (*EditResponse) ProtoMessage() {}
 
 func (x *EditResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[22]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1411,7 +1481,7 @@ func (x *EditResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditResponse.ProtoReflect.Descriptor instead.
 func (*EditResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *EditResponse) GetSeq() uint64 {
@@ -1436,7 +1506,7 @@ type RevokeRequest struct {
 
 func (x *RevokeRequest) Reset() {
 	*x = RevokeRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[23]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1448,7 +1518,7 @@ func (x *RevokeRequest) String() string {
 func (*RevokeRequest) ProtoMessage() {}
 
 func (x *RevokeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[23]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1461,7 +1531,7 @@ func (x *RevokeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeRequest.ProtoReflect.Descriptor instead.
 func (*RevokeRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *RevokeRequest) GetConversationId() uint64 {
@@ -1502,7 +1572,7 @@ type RevokeResponse struct {
 
 func (x *RevokeResponse) Reset() {
 	*x = RevokeResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[24]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1514,7 +1584,7 @@ func (x *RevokeResponse) String() string {
 func (*RevokeResponse) ProtoMessage() {}
 
 func (x *RevokeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[24]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1527,7 +1597,7 @@ func (x *RevokeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeResponse.ProtoReflect.Descriptor instead.
 func (*RevokeResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *RevokeResponse) GetSeq() uint64 {
@@ -1545,7 +1615,7 @@ type MessageLimitsRequest struct {
 
 func (x *MessageLimitsRequest) Reset() {
 	*x = MessageLimitsRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[25]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1557,7 +1627,7 @@ func (x *MessageLimitsRequest) String() string {
 func (*MessageLimitsRequest) ProtoMessage() {}
 
 func (x *MessageLimitsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[25]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1570,7 +1640,7 @@ func (x *MessageLimitsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageLimitsRequest.ProtoReflect.Descriptor instead.
 func (*MessageLimitsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{26}
 }
 
 // MessageLimitsResponse contains time limits in milliseconds, measured from when a message is sent. Zero
@@ -1590,7 +1660,7 @@ type MessageLimitsResponse struct {
 
 func (x *MessageLimitsResponse) Reset() {
 	*x = MessageLimitsResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[26]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1602,7 +1672,7 @@ func (x *MessageLimitsResponse) String() string {
 func (*MessageLimitsResponse) ProtoMessage() {}
 
 func (x *MessageLimitsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[26]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1615,7 +1685,7 @@ func (x *MessageLimitsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageLimitsResponse.ProtoReflect.Descriptor instead.
 func (*MessageLimitsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *MessageLimitsResponse) GetEditMs() int64 {
@@ -1678,7 +1748,7 @@ type DeleteRequest struct {
 
 func (x *DeleteRequest) Reset() {
 	*x = DeleteRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[27]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1690,7 +1760,7 @@ func (x *DeleteRequest) String() string {
 func (*DeleteRequest) ProtoMessage() {}
 
 func (x *DeleteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[27]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1703,7 +1773,7 @@ func (x *DeleteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRequest.ProtoReflect.Descriptor instead.
 func (*DeleteRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *DeleteRequest) GetConversationId() uint64 {
@@ -1735,7 +1805,7 @@ type DeleteResponse struct {
 
 func (x *DeleteResponse) Reset() {
 	*x = DeleteResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[28]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1747,7 +1817,7 @@ func (x *DeleteResponse) String() string {
 func (*DeleteResponse) ProtoMessage() {}
 
 func (x *DeleteResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[28]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1760,7 +1830,7 @@ func (x *DeleteResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteResponse.ProtoReflect.Descriptor instead.
 func (*DeleteResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{29}
 }
 
 type ClearHistoryRequest struct {
@@ -1779,7 +1849,7 @@ type ClearHistoryRequest struct {
 
 func (x *ClearHistoryRequest) Reset() {
 	*x = ClearHistoryRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[29]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1791,7 +1861,7 @@ func (x *ClearHistoryRequest) String() string {
 func (*ClearHistoryRequest) ProtoMessage() {}
 
 func (x *ClearHistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[29]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1804,7 +1874,7 @@ func (x *ClearHistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearHistoryRequest.ProtoReflect.Descriptor instead.
 func (*ClearHistoryRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ClearHistoryRequest) GetConversationId() uint64 {
@@ -1843,7 +1913,7 @@ type ClearHistoryResponse struct {
 
 func (x *ClearHistoryResponse) Reset() {
 	*x = ClearHistoryResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[30]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1855,7 +1925,7 @@ func (x *ClearHistoryResponse) String() string {
 func (*ClearHistoryResponse) ProtoMessage() {}
 
 func (x *ClearHistoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[30]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1868,7 +1938,7 @@ func (x *ClearHistoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearHistoryResponse.ProtoReflect.Descriptor instead.
 func (*ClearHistoryResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{31}
 }
 
 type EraseClearedPageRequest struct {
@@ -1881,7 +1951,7 @@ type EraseClearedPageRequest struct {
 
 func (x *EraseClearedPageRequest) Reset() {
 	*x = EraseClearedPageRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[31]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1893,7 +1963,7 @@ func (x *EraseClearedPageRequest) String() string {
 func (*EraseClearedPageRequest) ProtoMessage() {}
 
 func (x *EraseClearedPageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[31]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1906,7 +1976,7 @@ func (x *EraseClearedPageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseClearedPageRequest.ProtoReflect.Descriptor instead.
 func (*EraseClearedPageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *EraseClearedPageRequest) GetAfter() uint64 {
@@ -1931,7 +2001,7 @@ type EraseClearedPageResponse struct {
 
 func (x *EraseClearedPageResponse) Reset() {
 	*x = EraseClearedPageResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[32]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1943,7 +2013,7 @@ func (x *EraseClearedPageResponse) String() string {
 func (*EraseClearedPageResponse) ProtoMessage() {}
 
 func (x *EraseClearedPageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[32]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1956,7 +2026,7 @@ func (x *EraseClearedPageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseClearedPageResponse.ProtoReflect.Descriptor instead.
 func (*EraseClearedPageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{33}
 }
 
 // HistoryRequest selects a page of messages by seq or by time. By default, it selects the latest messages.
@@ -1980,7 +2050,7 @@ type HistoryRequest struct {
 
 func (x *HistoryRequest) Reset() {
 	*x = HistoryRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[33]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1992,7 +2062,7 @@ func (x *HistoryRequest) String() string {
 func (*HistoryRequest) ProtoMessage() {}
 
 func (x *HistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[33]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2005,7 +2075,7 @@ func (x *HistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryRequest.ProtoReflect.Descriptor instead.
 func (*HistoryRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *HistoryRequest) GetConversationId() uint64 {
@@ -2124,7 +2194,7 @@ type HistoryResponse struct {
 
 func (x *HistoryResponse) Reset() {
 	*x = HistoryResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[34]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2136,7 +2206,7 @@ func (x *HistoryResponse) String() string {
 func (*HistoryResponse) ProtoMessage() {}
 
 func (x *HistoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[34]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2149,7 +2219,7 @@ func (x *HistoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryResponse.ProtoReflect.Descriptor instead.
 func (*HistoryResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *HistoryResponse) GetEvents() []*Event {
@@ -2208,7 +2278,7 @@ type Content struct {
 
 func (x *Content) Reset() {
 	*x = Content{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[35]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2220,7 +2290,7 @@ func (x *Content) String() string {
 func (*Content) ProtoMessage() {}
 
 func (x *Content) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[35]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2233,7 +2303,7 @@ func (x *Content) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Content.ProtoReflect.Descriptor instead.
 func (*Content) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Content) GetType() isContent_Type {
@@ -2488,7 +2558,7 @@ type Encrypted struct {
 
 func (x *Encrypted) Reset() {
 	*x = Encrypted{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[36]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2500,7 +2570,7 @@ func (x *Encrypted) String() string {
 func (*Encrypted) ProtoMessage() {}
 
 func (x *Encrypted) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[36]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2513,7 +2583,7 @@ func (x *Encrypted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Encrypted.ProtoReflect.Descriptor instead.
 func (*Encrypted) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Encrypted) GetCiphertext() string {
@@ -2557,7 +2627,7 @@ type Text struct {
 
 func (x *Text) Reset() {
 	*x = Text{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[37]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2569,7 +2639,7 @@ func (x *Text) String() string {
 func (*Text) ProtoMessage() {}
 
 func (x *Text) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[37]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2582,7 +2652,7 @@ func (x *Text) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Text.ProtoReflect.Descriptor instead.
 func (*Text) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{37}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Text) GetText() string {
@@ -2623,7 +2693,7 @@ type TextEntity struct {
 
 func (x *TextEntity) Reset() {
 	*x = TextEntity{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[38]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2635,7 +2705,7 @@ func (x *TextEntity) String() string {
 func (*TextEntity) ProtoMessage() {}
 
 func (x *TextEntity) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[38]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2648,7 +2718,7 @@ func (x *TextEntity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TextEntity.ProtoReflect.Descriptor instead.
 func (*TextEntity) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{38}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *TextEntity) GetType() string {
@@ -2692,7 +2762,7 @@ type Media struct {
 
 func (x *Media) Reset() {
 	*x = Media{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[39]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2704,7 +2774,7 @@ func (x *Media) String() string {
 func (*Media) ProtoMessage() {}
 
 func (x *Media) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[39]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2717,7 +2787,7 @@ func (x *Media) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Media.ProtoReflect.Descriptor instead.
 func (*Media) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{39}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Media) GetRef() string {
@@ -2742,20 +2812,22 @@ func (x *Media) GetBytes() uint64 {
 }
 
 type Image struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Media         *Media                 `protobuf:"bytes,1,opt,name=media,proto3" json:"media,omitempty"`
-	Width         uint32                 `protobuf:"varint,2,opt,name=width,proto3" json:"width,omitempty"`
-	Height        uint32                 `protobuf:"varint,3,opt,name=height,proto3" json:"height,omitempty"`
-	Caption       string                 `protobuf:"bytes,4,opt,name=caption,proto3" json:"caption,omitempty"`
-	Blur          []byte                 `protobuf:"bytes,5,opt,name=blur,proto3" json:"blur,omitempty"`  // A ThumbHash placeholder to show while the image loads.
-	Once          bool                   `protobuf:"varint,6,opt,name=once,proto3" json:"once,omitempty"` // Makes the image view-once (see Files.Open). It cannot be forwarded, edited or scheduled.
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	Media           *Media                 `protobuf:"bytes,1,opt,name=media,proto3" json:"media,omitempty"`
+	Width           uint32                 `protobuf:"varint,2,opt,name=width,proto3" json:"width,omitempty"`
+	Height          uint32                 `protobuf:"varint,3,opt,name=height,proto3" json:"height,omitempty"`
+	Caption         string                 `protobuf:"bytes,4,opt,name=caption,proto3" json:"caption,omitempty"`
+	Blur            []byte                 `protobuf:"bytes,5,opt,name=blur,proto3" json:"blur,omitempty"`                                              // A ThumbHash placeholder to show while the image loads.
+	Once            bool                   `protobuf:"varint,6,opt,name=once,proto3" json:"once,omitempty"`                                             // Makes the image view-once (see Files.Open). It cannot be forwarded, edited or scheduled.
+	CaptionEntities []*TextEntity          `protobuf:"bytes,7,rep,name=caption_entities,json=captionEntities,proto3" json:"caption_entities,omitempty"` // The formatting of the caption.
+	Animation       bool                   `protobuf:"varint,8,opt,name=animation,proto3" json:"animation,omitempty"`                                   // Whether the image was sent as an animation, such as a GIF.
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Image) Reset() {
 	*x = Image{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[40]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2767,7 +2839,7 @@ func (x *Image) String() string {
 func (*Image) ProtoMessage() {}
 
 func (x *Image) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[40]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2780,7 +2852,7 @@ func (x *Image) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Image.ProtoReflect.Descriptor instead.
 func (*Image) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{40}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Image) GetMedia() *Media {
@@ -2825,18 +2897,34 @@ func (x *Image) GetOnce() bool {
 	return false
 }
 
+func (x *Image) GetCaptionEntities() []*TextEntity {
+	if x != nil {
+		return x.CaptionEntities
+	}
+	return nil
+}
+
+func (x *Image) GetAnimation() bool {
+	if x != nil {
+		return x.Animation
+	}
+	return false
+}
+
 type Voice struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Media         *Media                 `protobuf:"bytes,1,opt,name=media,proto3" json:"media,omitempty"`
-	DurationMs    uint32                 `protobuf:"varint,2,opt,name=duration_ms,json=durationMs,proto3" json:"duration_ms,omitempty"`
-	Waveform      []byte                 `protobuf:"bytes,3,opt,name=waveform,proto3" json:"waveform,omitempty"` // Up to 256 amplitude samples, each from 0 to 255.
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	Media           *Media                 `protobuf:"bytes,1,opt,name=media,proto3" json:"media,omitempty"`
+	DurationMs      uint32                 `protobuf:"varint,2,opt,name=duration_ms,json=durationMs,proto3" json:"duration_ms,omitempty"`
+	Waveform        []byte                 `protobuf:"bytes,3,opt,name=waveform,proto3" json:"waveform,omitempty"` // Up to 256 amplitude samples, each from 0 to 255.
+	Caption         string                 `protobuf:"bytes,4,opt,name=caption,proto3" json:"caption,omitempty"`
+	CaptionEntities []*TextEntity          `protobuf:"bytes,5,rep,name=caption_entities,json=captionEntities,proto3" json:"caption_entities,omitempty"` // The formatting of the caption.
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Voice) Reset() {
 	*x = Voice{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[41]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2848,7 +2936,7 @@ func (x *Voice) String() string {
 func (*Voice) ProtoMessage() {}
 
 func (x *Voice) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[41]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2861,7 +2949,7 @@ func (x *Voice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Voice.ProtoReflect.Descriptor instead.
 func (*Voice) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{41}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Voice) GetMedia() *Media {
@@ -2885,21 +2973,37 @@ func (x *Voice) GetWaveform() []byte {
 	return nil
 }
 
+func (x *Voice) GetCaption() string {
+	if x != nil {
+		return x.Caption
+	}
+	return ""
+}
+
+func (x *Voice) GetCaptionEntities() []*TextEntity {
+	if x != nil {
+		return x.CaptionEntities
+	}
+	return nil
+}
+
 type Video struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Media         *Media                 `protobuf:"bytes,1,opt,name=media,proto3" json:"media,omitempty"`
-	Width         uint32                 `protobuf:"varint,2,opt,name=width,proto3" json:"width,omitempty"`
-	Height        uint32                 `protobuf:"varint,3,opt,name=height,proto3" json:"height,omitempty"`
-	DurationMs    uint32                 `protobuf:"varint,4,opt,name=duration_ms,json=durationMs,proto3" json:"duration_ms,omitempty"`
-	Caption       string                 `protobuf:"bytes,5,opt,name=caption,proto3" json:"caption,omitempty"`
-	Poster        *Image                 `protobuf:"bytes,6,opt,name=poster,proto3" json:"poster,omitempty"` // The preview image. It must not have a caption.
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	Media           *Media                 `protobuf:"bytes,1,opt,name=media,proto3" json:"media,omitempty"`
+	Width           uint32                 `protobuf:"varint,2,opt,name=width,proto3" json:"width,omitempty"`
+	Height          uint32                 `protobuf:"varint,3,opt,name=height,proto3" json:"height,omitempty"`
+	DurationMs      uint32                 `protobuf:"varint,4,opt,name=duration_ms,json=durationMs,proto3" json:"duration_ms,omitempty"`
+	Caption         string                 `protobuf:"bytes,5,opt,name=caption,proto3" json:"caption,omitempty"`
+	Poster          *Image                 `protobuf:"bytes,6,opt,name=poster,proto3" json:"poster,omitempty"`                                          // The preview image. It must not have a caption.
+	CaptionEntities []*TextEntity          `protobuf:"bytes,7,rep,name=caption_entities,json=captionEntities,proto3" json:"caption_entities,omitempty"` // The formatting of the caption.
+	Animation       bool                   `protobuf:"varint,8,opt,name=animation,proto3" json:"animation,omitempty"`                                   // Clients play the video like a GIF: automatically, muted and in a loop.
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Video) Reset() {
 	*x = Video{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[42]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2911,7 +3015,7 @@ func (x *Video) String() string {
 func (*Video) ProtoMessage() {}
 
 func (x *Video) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[42]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2924,7 +3028,7 @@ func (x *Video) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Video.ProtoReflect.Descriptor instead.
 func (*Video) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{42}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Video) GetMedia() *Media {
@@ -2969,18 +3073,33 @@ func (x *Video) GetPoster() *Image {
 	return nil
 }
 
+func (x *Video) GetCaptionEntities() []*TextEntity {
+	if x != nil {
+		return x.CaptionEntities
+	}
+	return nil
+}
+
+func (x *Video) GetAnimation() bool {
+	if x != nil {
+		return x.Animation
+	}
+	return false
+}
+
 // An Album contains 2 to 10 images and videos.
 type Album struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Items         []*Album_Item          `protobuf:"bytes,1,rep,name=items,proto3" json:"items,omitempty"`
-	Caption       string                 `protobuf:"bytes,2,opt,name=caption,proto3" json:"caption,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	Items           []*Album_Item          `protobuf:"bytes,1,rep,name=items,proto3" json:"items,omitempty"`
+	Caption         string                 `protobuf:"bytes,2,opt,name=caption,proto3" json:"caption,omitempty"`
+	CaptionEntities []*TextEntity          `protobuf:"bytes,3,rep,name=caption_entities,json=captionEntities,proto3" json:"caption_entities,omitempty"` // The formatting of the caption.
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Album) Reset() {
 	*x = Album{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[43]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2992,7 +3111,7 @@ func (x *Album) String() string {
 func (*Album) ProtoMessage() {}
 
 func (x *Album) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[43]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3005,7 +3124,7 @@ func (x *Album) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Album.ProtoReflect.Descriptor instead.
 func (*Album) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{43}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Album) GetItems() []*Album_Item {
@@ -3022,6 +3141,13 @@ func (x *Album) GetCaption() string {
 	return ""
 }
 
+func (x *Album) GetCaptionEntities() []*TextEntity {
+	if x != nil {
+		return x.CaptionEntities
+	}
+	return nil
+}
+
 // A Post combines text (up to `max_post_utf16` code units), up to 9 images and videos, and a link. At
 // least one of the three is required. It is valid only in a tribe or on a page, where other content types
 // can also be posted.
@@ -3036,7 +3162,7 @@ type Post struct {
 
 func (x *Post) Reset() {
 	*x = Post{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[44]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3048,7 +3174,7 @@ func (x *Post) String() string {
 func (*Post) ProtoMessage() {}
 
 func (x *Post) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[44]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3061,7 +3187,7 @@ func (x *Post) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Post.ProtoReflect.Descriptor instead.
 func (*Post) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{44}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Post) GetText() *Text {
@@ -3097,7 +3223,7 @@ type SharedPost struct {
 
 func (x *SharedPost) Reset() {
 	*x = SharedPost{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[45]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3109,7 +3235,7 @@ func (x *SharedPost) String() string {
 func (*SharedPost) ProtoMessage() {}
 
 func (x *SharedPost) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[45]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3122,7 +3248,7 @@ func (x *SharedPost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharedPost.ProtoReflect.Descriptor instead.
 func (*SharedPost) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{45}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *SharedPost) GetConversationId() uint64 {
@@ -3140,17 +3266,19 @@ func (x *SharedPost) GetSeq() uint64 {
 }
 
 type File struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Media         *Media                 `protobuf:"bytes,1,opt,name=media,proto3" json:"media,omitempty"`
-	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	Caption       string                 `protobuf:"bytes,3,opt,name=caption,proto3" json:"caption,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	Media           *Media                 `protobuf:"bytes,1,opt,name=media,proto3" json:"media,omitempty"`
+	Name            string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Caption         string                 `protobuf:"bytes,3,opt,name=caption,proto3" json:"caption,omitempty"`
+	CaptionEntities []*TextEntity          `protobuf:"bytes,4,rep,name=caption_entities,json=captionEntities,proto3" json:"caption_entities,omitempty"` // The formatting of the caption.
+	Audio           *AudioTags             `protobuf:"bytes,5,opt,name=audio,proto3" json:"audio,omitempty"`                                            // Set if the file was sent as music.
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *File) Reset() {
 	*x = File{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[46]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3162,7 +3290,7 @@ func (x *File) String() string {
 func (*File) ProtoMessage() {}
 
 func (x *File) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[46]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3175,7 +3303,7 @@ func (x *File) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use File.ProtoReflect.Descriptor instead.
 func (*File) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{46}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *File) GetMedia() *Media {
@@ -3199,6 +3327,81 @@ func (x *File) GetCaption() string {
 	return ""
 }
 
+func (x *File) GetCaptionEntities() []*TextEntity {
+	if x != nil {
+		return x.CaptionEntities
+	}
+	return nil
+}
+
+func (x *File) GetAudio() *AudioTags {
+	if x != nil {
+		return x.Audio
+	}
+	return nil
+}
+
+// AudioTags describes an audio file. The sender supplies the fields, and all are optional.
+type AudioTags struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Title         string                 `protobuf:"bytes,1,opt,name=title,proto3" json:"title,omitempty"`         // Up to 255 characters.
+	Performer     string                 `protobuf:"bytes,2,opt,name=performer,proto3" json:"performer,omitempty"` // Up to 255 characters.
+	DurationMs    uint32                 `protobuf:"varint,3,opt,name=duration_ms,json=durationMs,proto3" json:"duration_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AudioTags) Reset() {
+	*x = AudioTags{}
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[48]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AudioTags) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AudioTags) ProtoMessage() {}
+
+func (x *AudioTags) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[48]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AudioTags.ProtoReflect.Descriptor instead.
+func (*AudioTags) Descriptor() ([]byte, []int) {
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{48}
+}
+
+func (x *AudioTags) GetTitle() string {
+	if x != nil {
+		return x.Title
+	}
+	return ""
+}
+
+func (x *AudioTags) GetPerformer() string {
+	if x != nil {
+		return x.Performer
+	}
+	return ""
+}
+
+func (x *AudioTags) GetDurationMs() uint32 {
+	if x != nil {
+		return x.DurationMs
+	}
+	return 0
+}
+
 // A Sticker is an image that clients fit into a small square, without a background. For a sticker from a
 // pack (see Stickers), send only `media.ref`; the server sets the other fields.
 type Sticker struct {
@@ -3212,7 +3415,7 @@ type Sticker struct {
 
 func (x *Sticker) Reset() {
 	*x = Sticker{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[47]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3224,7 +3427,7 @@ func (x *Sticker) String() string {
 func (*Sticker) ProtoMessage() {}
 
 func (x *Sticker) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[47]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3237,7 +3440,7 @@ func (x *Sticker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sticker.ProtoReflect.Descriptor instead.
 func (*Sticker) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{47}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Sticker) GetMedia() *Media {
@@ -3277,7 +3480,7 @@ type Link struct {
 
 func (x *Link) Reset() {
 	*x = Link{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[48]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3289,7 +3492,7 @@ func (x *Link) String() string {
 func (*Link) ProtoMessage() {}
 
 func (x *Link) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[48]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3302,7 +3505,7 @@ func (x *Link) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Link.ProtoReflect.Descriptor instead.
 func (*Link) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{48}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Link) GetUrl() string {
@@ -3366,7 +3569,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[49]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3378,7 +3581,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[49]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3391,7 +3594,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{49}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *Location) GetLatitude() float64 {
@@ -3434,7 +3637,7 @@ type LiveLocation struct {
 
 func (x *LiveLocation) Reset() {
 	*x = LiveLocation{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[50]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3446,7 +3649,7 @@ func (x *LiveLocation) String() string {
 func (*LiveLocation) ProtoMessage() {}
 
 func (x *LiveLocation) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[50]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3459,7 +3662,7 @@ func (x *LiveLocation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LiveLocation.ProtoReflect.Descriptor instead.
 func (*LiveLocation) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{50}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *LiveLocation) GetSeconds() uint32 {
@@ -3481,7 +3684,7 @@ type Contact struct {
 
 func (x *Contact) Reset() {
 	*x = Contact{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[51]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3493,7 +3696,7 @@ func (x *Contact) String() string {
 func (*Contact) ProtoMessage() {}
 
 func (x *Contact) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[51]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3506,7 +3709,7 @@ func (x *Contact) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Contact.ProtoReflect.Descriptor instead.
 func (*Contact) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{51}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *Contact) GetName() string {
@@ -3541,7 +3744,7 @@ type Custom struct {
 
 func (x *Custom) Reset() {
 	*x = Custom{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[52]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3553,7 +3756,7 @@ func (x *Custom) String() string {
 func (*Custom) ProtoMessage() {}
 
 func (x *Custom) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[52]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3566,7 +3769,7 @@ func (x *Custom) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Custom.ProtoReflect.Descriptor instead.
 func (*Custom) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{52}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *Custom) GetType() string {
@@ -3598,7 +3801,7 @@ type Forwarded struct {
 
 func (x *Forwarded) Reset() {
 	*x = Forwarded{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[53]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3610,7 +3813,7 @@ func (x *Forwarded) String() string {
 func (*Forwarded) ProtoMessage() {}
 
 func (x *Forwarded) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[53]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3623,7 +3826,7 @@ func (x *Forwarded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Forwarded.ProtoReflect.Descriptor instead.
 func (*Forwarded) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{53}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *Forwarded) GetBy() string {
@@ -3679,7 +3882,7 @@ type MessageSent struct {
 
 func (x *MessageSent) Reset() {
 	*x = MessageSent{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[54]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3691,7 +3894,7 @@ func (x *MessageSent) String() string {
 func (*MessageSent) ProtoMessage() {}
 
 func (x *MessageSent) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[54]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3704,7 +3907,7 @@ func (x *MessageSent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageSent.ProtoReflect.Descriptor instead.
 func (*MessageSent) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{54}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *MessageSent) GetContent() *Content {
@@ -3835,7 +4038,7 @@ type Generated struct {
 
 func (x *Generated) Reset() {
 	*x = Generated{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[55]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3847,7 +4050,7 @@ func (x *Generated) String() string {
 func (*Generated) ProtoMessage() {}
 
 func (x *Generated) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[55]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3860,7 +4063,7 @@ func (x *Generated) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Generated.ProtoReflect.Descriptor instead.
 func (*Generated) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{55}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *Generated) GetProvider() string {
@@ -3923,7 +4126,7 @@ type ForwardedCopies struct {
 
 func (x *ForwardedCopies) Reset() {
 	*x = ForwardedCopies{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[56]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3935,7 +4138,7 @@ func (x *ForwardedCopies) String() string {
 func (*ForwardedCopies) ProtoMessage() {}
 
 func (x *ForwardedCopies) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[56]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3948,7 +4151,7 @@ func (x *ForwardedCopies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardedCopies.ProtoReflect.Descriptor instead.
 func (*ForwardedCopies) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{56}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *ForwardedCopies) GetCopies() []*ForwardedCopy {
@@ -3968,7 +4171,7 @@ type ForwardedCopy struct {
 
 func (x *ForwardedCopy) Reset() {
 	*x = ForwardedCopy{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[57]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3980,7 +4183,7 @@ func (x *ForwardedCopy) String() string {
 func (*ForwardedCopy) ProtoMessage() {}
 
 func (x *ForwardedCopy) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[57]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3993,7 +4196,7 @@ func (x *ForwardedCopy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardedCopy.ProtoReflect.Descriptor instead.
 func (*ForwardedCopy) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{57}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *ForwardedCopy) GetConversationId() uint64 {
@@ -4021,7 +4224,7 @@ type ForwardedFrom struct {
 
 func (x *ForwardedFrom) Reset() {
 	*x = ForwardedFrom{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[58]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4033,7 +4236,7 @@ func (x *ForwardedFrom) String() string {
 func (*ForwardedFrom) ProtoMessage() {}
 
 func (x *ForwardedFrom) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[58]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4046,7 +4249,7 @@ func (x *ForwardedFrom) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardedFrom.ProtoReflect.Descriptor instead.
 func (*ForwardedFrom) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{58}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *ForwardedFrom) GetConversationId() uint64 {
@@ -4075,7 +4278,7 @@ type ForwardingEnded struct {
 
 func (x *ForwardingEnded) Reset() {
 	*x = ForwardingEnded{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[59]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4087,7 +4290,7 @@ func (x *ForwardingEnded) String() string {
 func (*ForwardingEnded) ProtoMessage() {}
 
 func (x *ForwardingEnded) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[59]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4100,7 +4303,7 @@ func (x *ForwardingEnded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardingEnded.ProtoReflect.Descriptor instead.
 func (*ForwardingEnded) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{59}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *ForwardingEnded) GetFrom() uint64 {
@@ -4130,7 +4333,7 @@ type MessageEdited struct {
 
 func (x *MessageEdited) Reset() {
 	*x = MessageEdited{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[60]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4142,7 +4345,7 @@ func (x *MessageEdited) String() string {
 func (*MessageEdited) ProtoMessage() {}
 
 func (x *MessageEdited) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[60]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4155,7 +4358,7 @@ func (x *MessageEdited) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageEdited.ProtoReflect.Descriptor instead.
 func (*MessageEdited) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{60}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *MessageEdited) GetSeq() uint64 {
@@ -4183,7 +4386,7 @@ type MessageRevoked struct {
 
 func (x *MessageRevoked) Reset() {
 	*x = MessageRevoked{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[61]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4195,7 +4398,7 @@ func (x *MessageRevoked) String() string {
 func (*MessageRevoked) ProtoMessage() {}
 
 func (x *MessageRevoked) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[61]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4208,7 +4411,7 @@ func (x *MessageRevoked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageRevoked.ProtoReflect.Descriptor instead.
 func (*MessageRevoked) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{61}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *MessageRevoked) GetSeq() uint64 {
@@ -4232,7 +4435,7 @@ type MessagesExpired struct {
 
 func (x *MessagesExpired) Reset() {
 	*x = MessagesExpired{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[62]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4244,7 +4447,7 @@ func (x *MessagesExpired) String() string {
 func (*MessagesExpired) ProtoMessage() {}
 
 func (x *MessagesExpired) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[62]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4257,7 +4460,7 @@ func (x *MessagesExpired) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessagesExpired.ProtoReflect.Descriptor instead.
 func (*MessagesExpired) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{62}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *MessagesExpired) GetFrom() uint64 {
@@ -4294,7 +4497,7 @@ type Album_Item struct {
 
 func (x *Album_Item) Reset() {
 	*x = Album_Item{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[63]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4306,7 +4509,7 @@ func (x *Album_Item) String() string {
 func (*Album_Item) ProtoMessage() {}
 
 func (x *Album_Item) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[63]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4319,7 +4522,7 @@ func (x *Album_Item) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Album_Item.ProtoReflect.Descriptor instead.
 func (*Album_Item) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{43, 0}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{44, 0}
 }
 
 func (x *Album_Item) GetType() isAlbum_Item_Type {
@@ -4367,7 +4570,7 @@ var File_actors_feature_messages_messages_proto protoreflect.FileDescriptor
 
 const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\n" +
-	"&actors/feature/messages/messages.proto\x12\akith.v1\x1a actors/conversation/markup.proto\x1a\x16actors/pb/kernel.proto\x1a\x17actors/pb/options.proto\"\xd5\x02\n" +
+	"&actors/feature/messages/messages.proto\x12\akith.v1\x1a actors/conversation/markup.proto\x1a\x16actors/pb/kernel.proto\x1a\x17actors/pb/options.proto\"\x8b\x03\n" +
 	"\vSendRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
@@ -4375,7 +4578,9 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\acontent\x18\x03 \x01(\v2\x10.kith.v1.ContentB\x04\xb8\xb5\x18\x02R\acontent\x12$\n" +
 	"\x05reply\x18\x04 \x01(\v2\x0e.kith.v1.ReplyR\x05reply\x12*\n" +
 	"\areaders\x18\x05 \x01(\v2\x10.kith.v1.ReadersR\areaders\x12.\n" +
-	"\x13auto_delete_seconds\x18\x06 \x01(\rR\x11autoDeleteSeconds\x12\x16\n" +
+	"\x13auto_delete_seconds\x18\x06 \x01(\rR\x11autoDeleteSeconds\x124\n" +
+	"\vfile_source\x188 \x01(\v2\x13.kith.v1.FileSourceR\n" +
+	"fileSource\x12\x16\n" +
 	"\x06silent\x18\a \x01(\bR\x06silent\x122\n" +
 	"\x06markup\x18\b \x01(\v2\x14.kith.v1.ReplyMarkupB\x04\xb8\xb5\x18\x01R\x06markup\"\xbb\x01\n" +
 	"\aReaders\x12)\n" +
@@ -4390,21 +4595,26 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\aFRIENDS\x10\x04\x12\n" +
 	"\n" +
 	"\x06CHOSEN\x10\x05\x12\v\n" +
-	"\aONLY_ME\x10\x06\"0\n" +
+	"\aONLY_ME\x10\x06\"G\n" +
+	"\n" +
+	"FileSource\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
+	"\x03seq\x18\x02 \x01(\x04R\x03seq\"0\n" +
 	"\fSendResponse\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\"_\n" +
 	"\x05Reply\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12!\n" +
 	"\fquote_offset\x18\x02 \x01(\rR\vquoteOffset\x12!\n" +
-	"\fquote_length\x18\x03 \x01(\rR\vquoteLength\"\xca\x01\n" +
+	"\fquote_length\x18\x03 \x01(\rR\vquoteLength\"\xe2\x01\n" +
 	"\x0eForwardRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x12\n" +
 	"\x04seqs\x18\x03 \x03(\x04R\x04seqs\x12,\n" +
 	"\x12to_conversation_id\x18\x04 \x01(\x04R\x10toConversationId\x12.\n" +
-	"\x13auto_delete_seconds\x18\x05 \x01(\rR\x11autoDeleteSeconds\"%\n" +
+	"\x13auto_delete_seconds\x18\x05 \x01(\rR\x11autoDeleteSeconds\x12\x16\n" +
+	"\x06silent\x18\x06 \x01(\bR\x06silent\"%\n" +
 	"\x0fForwardResponse\x12\x12\n" +
 	"\x04seqs\x18\x01 \x03(\x04R\x04seqs\"T\n" +
 	"\x15ReadForForwardRequest\x12'\n" +
@@ -4548,19 +4758,23 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\x05Media\x12\x10\n" +
 	"\x03ref\x18\x01 \x01(\tR\x03ref\x12\x12\n" +
 	"\x04mime\x18\x02 \x01(\tR\x04mime\x12\x14\n" +
-	"\x05bytes\x18\x03 \x01(\x04R\x05bytes\"\x9d\x01\n" +
+	"\x05bytes\x18\x03 \x01(\x04R\x05bytes\"\xfb\x01\n" +
 	"\x05Image\x12$\n" +
 	"\x05media\x18\x01 \x01(\v2\x0e.kith.v1.MediaR\x05media\x12\x14\n" +
 	"\x05width\x18\x02 \x01(\rR\x05width\x12\x16\n" +
 	"\x06height\x18\x03 \x01(\rR\x06height\x12\x18\n" +
 	"\acaption\x18\x04 \x01(\tR\acaption\x12\x12\n" +
 	"\x04blur\x18\x05 \x01(\fR\x04blur\x12\x12\n" +
-	"\x04once\x18\x06 \x01(\bR\x04once\"j\n" +
+	"\x04once\x18\x06 \x01(\bR\x04once\x12>\n" +
+	"\x10caption_entities\x18\a \x03(\v2\x13.kith.v1.TextEntityR\x0fcaptionEntities\x12\x1c\n" +
+	"\tanimation\x18\b \x01(\bR\tanimation\"\xc4\x01\n" +
 	"\x05Voice\x12$\n" +
 	"\x05media\x18\x01 \x01(\v2\x0e.kith.v1.MediaR\x05media\x12\x1f\n" +
 	"\vduration_ms\x18\x02 \x01(\rR\n" +
 	"durationMs\x12\x1a\n" +
-	"\bwaveform\x18\x03 \x01(\fR\bwaveform\"\xbe\x01\n" +
+	"\bwaveform\x18\x03 \x01(\fR\bwaveform\x12\x18\n" +
+	"\acaption\x18\x04 \x01(\tR\acaption\x12>\n" +
+	"\x10caption_entities\x18\x05 \x03(\v2\x13.kith.v1.TextEntityR\x0fcaptionEntities\"\x9c\x02\n" +
 	"\x05Video\x12$\n" +
 	"\x05media\x18\x01 \x01(\v2\x0e.kith.v1.MediaR\x05media\x12\x14\n" +
 	"\x05width\x18\x02 \x01(\rR\x05width\x12\x16\n" +
@@ -4568,10 +4782,13 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\vduration_ms\x18\x04 \x01(\rR\n" +
 	"durationMs\x12\x18\n" +
 	"\acaption\x18\x05 \x01(\tR\acaption\x12&\n" +
-	"\x06poster\x18\x06 \x01(\v2\x0e.kith.v1.ImageR\x06poster\"\xac\x01\n" +
+	"\x06poster\x18\x06 \x01(\v2\x0e.kith.v1.ImageR\x06poster\x12>\n" +
+	"\x10caption_entities\x18\a \x03(\v2\x13.kith.v1.TextEntityR\x0fcaptionEntities\x12\x1c\n" +
+	"\tanimation\x18\b \x01(\bR\tanimation\"\xec\x01\n" +
 	"\x05Album\x12)\n" +
 	"\x05items\x18\x01 \x03(\v2\x13.kith.v1.Album.ItemR\x05items\x12\x18\n" +
-	"\acaption\x18\x02 \x01(\tR\acaption\x1a^\n" +
+	"\acaption\x18\x02 \x01(\tR\acaption\x12>\n" +
+	"\x10caption_entities\x18\x03 \x03(\v2\x13.kith.v1.TextEntityR\x0fcaptionEntities\x1a^\n" +
 	"\x04Item\x12&\n" +
 	"\x05image\x18\x01 \x01(\v2\x0e.kith.v1.ImageH\x00R\x05image\x12&\n" +
 	"\x05video\x18\x02 \x01(\v2\x0e.kith.v1.VideoH\x00R\x05videoB\x06\n" +
@@ -4583,11 +4800,18 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\n" +
 	"SharedPost\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
-	"\x03seq\x18\x02 \x01(\x04R\x03seq\"Z\n" +
+	"\x03seq\x18\x02 \x01(\x04R\x03seq\"\xc4\x01\n" +
 	"\x04File\x12$\n" +
 	"\x05media\x18\x01 \x01(\v2\x0e.kith.v1.MediaR\x05media\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x18\n" +
-	"\acaption\x18\x03 \x01(\tR\acaption\"Y\n" +
+	"\acaption\x18\x03 \x01(\tR\acaption\x12>\n" +
+	"\x10caption_entities\x18\x04 \x03(\v2\x13.kith.v1.TextEntityR\x0fcaptionEntities\x12(\n" +
+	"\x05audio\x18\x05 \x01(\v2\x12.kith.v1.AudioTagsR\x05audio\"`\n" +
+	"\tAudioTags\x12\x14\n" +
+	"\x05title\x18\x01 \x01(\tR\x05title\x12\x1c\n" +
+	"\tperformer\x18\x02 \x01(\tR\tperformer\x12\x1f\n" +
+	"\vduration_ms\x18\x03 \x01(\rR\n" +
+	"durationMs\"Y\n" +
 	"\aSticker\x12$\n" +
 	"\x05media\x18\x01 \x01(\v2\x0e.kith.v1.MediaR\x05media\x12\x14\n" +
 	"\x05emoji\x18\x02 \x01(\tR\x05emoji\x12\x12\n" +
@@ -4720,166 +4944,175 @@ func file_actors_feature_messages_messages_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_feature_messages_messages_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_actors_feature_messages_messages_proto_msgTypes = make([]protoimpl.MessageInfo, 64)
+var file_actors_feature_messages_messages_proto_msgTypes = make([]protoimpl.MessageInfo, 66)
 var file_actors_feature_messages_messages_proto_goTypes = []any{
 	(Readers_Kind)(0),                // 0: kith.v1.Readers.Kind
 	(Generated_Ending)(0),            // 1: kith.v1.Generated.Ending
 	(*SendRequest)(nil),              // 2: kith.v1.SendRequest
 	(*Readers)(nil),                  // 3: kith.v1.Readers
-	(*SendResponse)(nil),             // 4: kith.v1.SendResponse
-	(*Reply)(nil),                    // 5: kith.v1.Reply
-	(*ForwardRequest)(nil),           // 6: kith.v1.ForwardRequest
-	(*ForwardResponse)(nil),          // 7: kith.v1.ForwardResponse
-	(*ReadForForwardRequest)(nil),    // 8: kith.v1.ReadForForwardRequest
-	(*ReadForForwardResponse)(nil),   // 9: kith.v1.ReadForForwardResponse
-	(*ForwardedMessage)(nil),         // 10: kith.v1.ForwardedMessage
-	(*IsProtectedRequest)(nil),       // 11: kith.v1.IsProtectedRequest
-	(*IsProtectedResponse)(nil),      // 12: kith.v1.IsProtectedResponse
-	(*MayAttributeRequest)(nil),      // 13: kith.v1.MayAttributeRequest
-	(*MayAttributeResponse)(nil),     // 14: kith.v1.MayAttributeResponse
-	(*RecordCopiesRequest)(nil),      // 15: kith.v1.RecordCopiesRequest
-	(*RecordCopiesResponse)(nil),     // 16: kith.v1.RecordCopiesResponse
-	(*RevokeCopiesRequest)(nil),      // 17: kith.v1.RevokeCopiesRequest
-	(*RevokeCopiesResponse)(nil),     // 18: kith.v1.RevokeCopiesResponse
-	(*RevokeCopiesPageRequest)(nil),  // 19: kith.v1.RevokeCopiesPageRequest
-	(*RevokeCopiesPageResponse)(nil), // 20: kith.v1.RevokeCopiesPageResponse
-	(*EraseCopiesPageRequest)(nil),   // 21: kith.v1.EraseCopiesPageRequest
-	(*EraseCopiesPageResponse)(nil),  // 22: kith.v1.EraseCopiesPageResponse
-	(*EditRequest)(nil),              // 23: kith.v1.EditRequest
-	(*EditResponse)(nil),             // 24: kith.v1.EditResponse
-	(*RevokeRequest)(nil),            // 25: kith.v1.RevokeRequest
-	(*RevokeResponse)(nil),           // 26: kith.v1.RevokeResponse
-	(*MessageLimitsRequest)(nil),     // 27: kith.v1.MessageLimitsRequest
-	(*MessageLimitsResponse)(nil),    // 28: kith.v1.MessageLimitsResponse
-	(*DeleteRequest)(nil),            // 29: kith.v1.DeleteRequest
-	(*DeleteResponse)(nil),           // 30: kith.v1.DeleteResponse
-	(*ClearHistoryRequest)(nil),      // 31: kith.v1.ClearHistoryRequest
-	(*ClearHistoryResponse)(nil),     // 32: kith.v1.ClearHistoryResponse
-	(*EraseClearedPageRequest)(nil),  // 33: kith.v1.EraseClearedPageRequest
-	(*EraseClearedPageResponse)(nil), // 34: kith.v1.EraseClearedPageResponse
-	(*HistoryRequest)(nil),           // 35: kith.v1.HistoryRequest
-	(*HistoryResponse)(nil),          // 36: kith.v1.HistoryResponse
-	(*Content)(nil),                  // 37: kith.v1.Content
-	(*Encrypted)(nil),                // 38: kith.v1.Encrypted
-	(*Text)(nil),                     // 39: kith.v1.Text
-	(*TextEntity)(nil),               // 40: kith.v1.TextEntity
-	(*Media)(nil),                    // 41: kith.v1.Media
-	(*Image)(nil),                    // 42: kith.v1.Image
-	(*Voice)(nil),                    // 43: kith.v1.Voice
-	(*Video)(nil),                    // 44: kith.v1.Video
-	(*Album)(nil),                    // 45: kith.v1.Album
-	(*Post)(nil),                     // 46: kith.v1.Post
-	(*SharedPost)(nil),               // 47: kith.v1.SharedPost
-	(*File)(nil),                     // 48: kith.v1.File
-	(*Sticker)(nil),                  // 49: kith.v1.Sticker
-	(*Link)(nil),                     // 50: kith.v1.Link
-	(*Location)(nil),                 // 51: kith.v1.Location
-	(*LiveLocation)(nil),             // 52: kith.v1.LiveLocation
-	(*Contact)(nil),                  // 53: kith.v1.Contact
-	(*Custom)(nil),                   // 54: kith.v1.Custom
-	(*Forwarded)(nil),                // 55: kith.v1.Forwarded
-	(*MessageSent)(nil),              // 56: kith.v1.MessageSent
-	(*Generated)(nil),                // 57: kith.v1.Generated
-	(*ForwardedCopies)(nil),          // 58: kith.v1.ForwardedCopies
-	(*ForwardedCopy)(nil),            // 59: kith.v1.ForwardedCopy
-	(*ForwardedFrom)(nil),            // 60: kith.v1.ForwardedFrom
-	(*ForwardingEnded)(nil),          // 61: kith.v1.ForwardingEnded
-	(*MessageEdited)(nil),            // 62: kith.v1.MessageEdited
-	(*MessageRevoked)(nil),           // 63: kith.v1.MessageRevoked
-	(*MessagesExpired)(nil),          // 64: kith.v1.MessagesExpired
-	(*Album_Item)(nil),               // 65: kith.v1.Album.Item
-	(*ReplyMarkup)(nil),              // 66: kith.v1.ReplyMarkup
-	(*Event)(nil),                    // 67: kith.v1.Event
+	(*FileSource)(nil),               // 4: kith.v1.FileSource
+	(*SendResponse)(nil),             // 5: kith.v1.SendResponse
+	(*Reply)(nil),                    // 6: kith.v1.Reply
+	(*ForwardRequest)(nil),           // 7: kith.v1.ForwardRequest
+	(*ForwardResponse)(nil),          // 8: kith.v1.ForwardResponse
+	(*ReadForForwardRequest)(nil),    // 9: kith.v1.ReadForForwardRequest
+	(*ReadForForwardResponse)(nil),   // 10: kith.v1.ReadForForwardResponse
+	(*ForwardedMessage)(nil),         // 11: kith.v1.ForwardedMessage
+	(*IsProtectedRequest)(nil),       // 12: kith.v1.IsProtectedRequest
+	(*IsProtectedResponse)(nil),      // 13: kith.v1.IsProtectedResponse
+	(*MayAttributeRequest)(nil),      // 14: kith.v1.MayAttributeRequest
+	(*MayAttributeResponse)(nil),     // 15: kith.v1.MayAttributeResponse
+	(*RecordCopiesRequest)(nil),      // 16: kith.v1.RecordCopiesRequest
+	(*RecordCopiesResponse)(nil),     // 17: kith.v1.RecordCopiesResponse
+	(*RevokeCopiesRequest)(nil),      // 18: kith.v1.RevokeCopiesRequest
+	(*RevokeCopiesResponse)(nil),     // 19: kith.v1.RevokeCopiesResponse
+	(*RevokeCopiesPageRequest)(nil),  // 20: kith.v1.RevokeCopiesPageRequest
+	(*RevokeCopiesPageResponse)(nil), // 21: kith.v1.RevokeCopiesPageResponse
+	(*EraseCopiesPageRequest)(nil),   // 22: kith.v1.EraseCopiesPageRequest
+	(*EraseCopiesPageResponse)(nil),  // 23: kith.v1.EraseCopiesPageResponse
+	(*EditRequest)(nil),              // 24: kith.v1.EditRequest
+	(*EditResponse)(nil),             // 25: kith.v1.EditResponse
+	(*RevokeRequest)(nil),            // 26: kith.v1.RevokeRequest
+	(*RevokeResponse)(nil),           // 27: kith.v1.RevokeResponse
+	(*MessageLimitsRequest)(nil),     // 28: kith.v1.MessageLimitsRequest
+	(*MessageLimitsResponse)(nil),    // 29: kith.v1.MessageLimitsResponse
+	(*DeleteRequest)(nil),            // 30: kith.v1.DeleteRequest
+	(*DeleteResponse)(nil),           // 31: kith.v1.DeleteResponse
+	(*ClearHistoryRequest)(nil),      // 32: kith.v1.ClearHistoryRequest
+	(*ClearHistoryResponse)(nil),     // 33: kith.v1.ClearHistoryResponse
+	(*EraseClearedPageRequest)(nil),  // 34: kith.v1.EraseClearedPageRequest
+	(*EraseClearedPageResponse)(nil), // 35: kith.v1.EraseClearedPageResponse
+	(*HistoryRequest)(nil),           // 36: kith.v1.HistoryRequest
+	(*HistoryResponse)(nil),          // 37: kith.v1.HistoryResponse
+	(*Content)(nil),                  // 38: kith.v1.Content
+	(*Encrypted)(nil),                // 39: kith.v1.Encrypted
+	(*Text)(nil),                     // 40: kith.v1.Text
+	(*TextEntity)(nil),               // 41: kith.v1.TextEntity
+	(*Media)(nil),                    // 42: kith.v1.Media
+	(*Image)(nil),                    // 43: kith.v1.Image
+	(*Voice)(nil),                    // 44: kith.v1.Voice
+	(*Video)(nil),                    // 45: kith.v1.Video
+	(*Album)(nil),                    // 46: kith.v1.Album
+	(*Post)(nil),                     // 47: kith.v1.Post
+	(*SharedPost)(nil),               // 48: kith.v1.SharedPost
+	(*File)(nil),                     // 49: kith.v1.File
+	(*AudioTags)(nil),                // 50: kith.v1.AudioTags
+	(*Sticker)(nil),                  // 51: kith.v1.Sticker
+	(*Link)(nil),                     // 52: kith.v1.Link
+	(*Location)(nil),                 // 53: kith.v1.Location
+	(*LiveLocation)(nil),             // 54: kith.v1.LiveLocation
+	(*Contact)(nil),                  // 55: kith.v1.Contact
+	(*Custom)(nil),                   // 56: kith.v1.Custom
+	(*Forwarded)(nil),                // 57: kith.v1.Forwarded
+	(*MessageSent)(nil),              // 58: kith.v1.MessageSent
+	(*Generated)(nil),                // 59: kith.v1.Generated
+	(*ForwardedCopies)(nil),          // 60: kith.v1.ForwardedCopies
+	(*ForwardedCopy)(nil),            // 61: kith.v1.ForwardedCopy
+	(*ForwardedFrom)(nil),            // 62: kith.v1.ForwardedFrom
+	(*ForwardingEnded)(nil),          // 63: kith.v1.ForwardingEnded
+	(*MessageEdited)(nil),            // 64: kith.v1.MessageEdited
+	(*MessageRevoked)(nil),           // 65: kith.v1.MessageRevoked
+	(*MessagesExpired)(nil),          // 66: kith.v1.MessagesExpired
+	(*Album_Item)(nil),               // 67: kith.v1.Album.Item
+	(*ReplyMarkup)(nil),              // 68: kith.v1.ReplyMarkup
+	(*Event)(nil),                    // 69: kith.v1.Event
 }
 var file_actors_feature_messages_messages_proto_depIdxs = []int32{
-	37, // 0: kith.v1.SendRequest.content:type_name -> kith.v1.Content
-	5,  // 1: kith.v1.SendRequest.reply:type_name -> kith.v1.Reply
+	38, // 0: kith.v1.SendRequest.content:type_name -> kith.v1.Content
+	6,  // 1: kith.v1.SendRequest.reply:type_name -> kith.v1.Reply
 	3,  // 2: kith.v1.SendRequest.readers:type_name -> kith.v1.Readers
-	66, // 3: kith.v1.SendRequest.markup:type_name -> kith.v1.ReplyMarkup
-	0,  // 4: kith.v1.Readers.kind:type_name -> kith.v1.Readers.Kind
-	10, // 5: kith.v1.ReadForForwardResponse.messages:type_name -> kith.v1.ForwardedMessage
-	37, // 6: kith.v1.ForwardedMessage.content:type_name -> kith.v1.Content
-	55, // 7: kith.v1.ForwardedMessage.forwarded:type_name -> kith.v1.Forwarded
-	57, // 8: kith.v1.ForwardedMessage.generated:type_name -> kith.v1.Generated
-	59, // 9: kith.v1.RecordCopiesRequest.copies:type_name -> kith.v1.ForwardedCopy
-	37, // 10: kith.v1.EditRequest.content:type_name -> kith.v1.Content
-	66, // 11: kith.v1.EditRequest.markup:type_name -> kith.v1.ReplyMarkup
-	67, // 12: kith.v1.HistoryResponse.events:type_name -> kith.v1.Event
-	39, // 13: kith.v1.Content.text:type_name -> kith.v1.Text
-	42, // 14: kith.v1.Content.image:type_name -> kith.v1.Image
-	43, // 15: kith.v1.Content.voice:type_name -> kith.v1.Voice
-	44, // 16: kith.v1.Content.video:type_name -> kith.v1.Video
-	48, // 17: kith.v1.Content.file:type_name -> kith.v1.File
-	49, // 18: kith.v1.Content.sticker:type_name -> kith.v1.Sticker
-	50, // 19: kith.v1.Content.link:type_name -> kith.v1.Link
-	51, // 20: kith.v1.Content.location:type_name -> kith.v1.Location
-	53, // 21: kith.v1.Content.contact:type_name -> kith.v1.Contact
-	54, // 22: kith.v1.Content.custom:type_name -> kith.v1.Custom
-	45, // 23: kith.v1.Content.album:type_name -> kith.v1.Album
-	52, // 24: kith.v1.Content.live:type_name -> kith.v1.LiveLocation
-	46, // 25: kith.v1.Content.post:type_name -> kith.v1.Post
-	47, // 26: kith.v1.Content.shared_post:type_name -> kith.v1.SharedPost
-	38, // 27: kith.v1.Content.encrypted:type_name -> kith.v1.Encrypted
-	40, // 28: kith.v1.Text.entities:type_name -> kith.v1.TextEntity
-	50, // 29: kith.v1.Text.preview:type_name -> kith.v1.Link
-	41, // 30: kith.v1.Image.media:type_name -> kith.v1.Media
-	41, // 31: kith.v1.Voice.media:type_name -> kith.v1.Media
-	41, // 32: kith.v1.Video.media:type_name -> kith.v1.Media
-	42, // 33: kith.v1.Video.poster:type_name -> kith.v1.Image
-	65, // 34: kith.v1.Album.items:type_name -> kith.v1.Album.Item
-	39, // 35: kith.v1.Post.text:type_name -> kith.v1.Text
-	65, // 36: kith.v1.Post.items:type_name -> kith.v1.Album.Item
-	50, // 37: kith.v1.Post.link:type_name -> kith.v1.Link
-	41, // 38: kith.v1.File.media:type_name -> kith.v1.Media
-	41, // 39: kith.v1.Sticker.media:type_name -> kith.v1.Media
-	41, // 40: kith.v1.Link.media:type_name -> kith.v1.Media
-	37, // 41: kith.v1.MessageSent.content:type_name -> kith.v1.Content
-	56, // 42: kith.v1.MessageSent.replied:type_name -> kith.v1.MessageSent
-	55, // 43: kith.v1.MessageSent.forwarded:type_name -> kith.v1.Forwarded
-	57, // 44: kith.v1.MessageSent.generated:type_name -> kith.v1.Generated
-	66, // 45: kith.v1.MessageSent.markup:type_name -> kith.v1.ReplyMarkup
-	1,  // 46: kith.v1.Generated.ending:type_name -> kith.v1.Generated.Ending
-	59, // 47: kith.v1.ForwardedCopies.copies:type_name -> kith.v1.ForwardedCopy
-	56, // 48: kith.v1.MessageEdited.message:type_name -> kith.v1.MessageSent
-	42, // 49: kith.v1.Album.Item.image:type_name -> kith.v1.Image
-	44, // 50: kith.v1.Album.Item.video:type_name -> kith.v1.Video
-	2,  // 51: kith.v1.Messages.Send:input_type -> kith.v1.SendRequest
-	23, // 52: kith.v1.Messages.Edit:input_type -> kith.v1.EditRequest
-	25, // 53: kith.v1.Messages.Revoke:input_type -> kith.v1.RevokeRequest
-	29, // 54: kith.v1.Messages.Delete:input_type -> kith.v1.DeleteRequest
-	31, // 55: kith.v1.Messages.ClearHistory:input_type -> kith.v1.ClearHistoryRequest
-	33, // 56: kith.v1.Messages.EraseClearedPage:input_type -> kith.v1.EraseClearedPageRequest
-	6,  // 57: kith.v1.Messages.Forward:input_type -> kith.v1.ForwardRequest
-	8,  // 58: kith.v1.Messages.ReadForForward:input_type -> kith.v1.ReadForForwardRequest
-	11, // 59: kith.v1.Messages.IsProtected:input_type -> kith.v1.IsProtectedRequest
-	13, // 60: kith.v1.Messages.MayAttribute:input_type -> kith.v1.MayAttributeRequest
-	15, // 61: kith.v1.Messages.RecordCopies:input_type -> kith.v1.RecordCopiesRequest
-	17, // 62: kith.v1.Messages.RevokeCopies:input_type -> kith.v1.RevokeCopiesRequest
-	19, // 63: kith.v1.Messages.RevokeCopiesPage:input_type -> kith.v1.RevokeCopiesPageRequest
-	21, // 64: kith.v1.Messages.EraseCopiesPage:input_type -> kith.v1.EraseCopiesPageRequest
-	27, // 65: kith.v1.Messages.Limits:input_type -> kith.v1.MessageLimitsRequest
-	35, // 66: kith.v1.Messages.History:input_type -> kith.v1.HistoryRequest
-	4,  // 67: kith.v1.Messages.Send:output_type -> kith.v1.SendResponse
-	24, // 68: kith.v1.Messages.Edit:output_type -> kith.v1.EditResponse
-	26, // 69: kith.v1.Messages.Revoke:output_type -> kith.v1.RevokeResponse
-	30, // 70: kith.v1.Messages.Delete:output_type -> kith.v1.DeleteResponse
-	32, // 71: kith.v1.Messages.ClearHistory:output_type -> kith.v1.ClearHistoryResponse
-	34, // 72: kith.v1.Messages.EraseClearedPage:output_type -> kith.v1.EraseClearedPageResponse
-	7,  // 73: kith.v1.Messages.Forward:output_type -> kith.v1.ForwardResponse
-	9,  // 74: kith.v1.Messages.ReadForForward:output_type -> kith.v1.ReadForForwardResponse
-	12, // 75: kith.v1.Messages.IsProtected:output_type -> kith.v1.IsProtectedResponse
-	14, // 76: kith.v1.Messages.MayAttribute:output_type -> kith.v1.MayAttributeResponse
-	16, // 77: kith.v1.Messages.RecordCopies:output_type -> kith.v1.RecordCopiesResponse
-	18, // 78: kith.v1.Messages.RevokeCopies:output_type -> kith.v1.RevokeCopiesResponse
-	20, // 79: kith.v1.Messages.RevokeCopiesPage:output_type -> kith.v1.RevokeCopiesPageResponse
-	22, // 80: kith.v1.Messages.EraseCopiesPage:output_type -> kith.v1.EraseCopiesPageResponse
-	28, // 81: kith.v1.Messages.Limits:output_type -> kith.v1.MessageLimitsResponse
-	36, // 82: kith.v1.Messages.History:output_type -> kith.v1.HistoryResponse
-	67, // [67:83] is the sub-list for method output_type
-	51, // [51:67] is the sub-list for method input_type
-	51, // [51:51] is the sub-list for extension type_name
-	51, // [51:51] is the sub-list for extension extendee
-	0,  // [0:51] is the sub-list for field type_name
+	4,  // 3: kith.v1.SendRequest.file_source:type_name -> kith.v1.FileSource
+	68, // 4: kith.v1.SendRequest.markup:type_name -> kith.v1.ReplyMarkup
+	0,  // 5: kith.v1.Readers.kind:type_name -> kith.v1.Readers.Kind
+	11, // 6: kith.v1.ReadForForwardResponse.messages:type_name -> kith.v1.ForwardedMessage
+	38, // 7: kith.v1.ForwardedMessage.content:type_name -> kith.v1.Content
+	57, // 8: kith.v1.ForwardedMessage.forwarded:type_name -> kith.v1.Forwarded
+	59, // 9: kith.v1.ForwardedMessage.generated:type_name -> kith.v1.Generated
+	61, // 10: kith.v1.RecordCopiesRequest.copies:type_name -> kith.v1.ForwardedCopy
+	38, // 11: kith.v1.EditRequest.content:type_name -> kith.v1.Content
+	68, // 12: kith.v1.EditRequest.markup:type_name -> kith.v1.ReplyMarkup
+	69, // 13: kith.v1.HistoryResponse.events:type_name -> kith.v1.Event
+	40, // 14: kith.v1.Content.text:type_name -> kith.v1.Text
+	43, // 15: kith.v1.Content.image:type_name -> kith.v1.Image
+	44, // 16: kith.v1.Content.voice:type_name -> kith.v1.Voice
+	45, // 17: kith.v1.Content.video:type_name -> kith.v1.Video
+	49, // 18: kith.v1.Content.file:type_name -> kith.v1.File
+	51, // 19: kith.v1.Content.sticker:type_name -> kith.v1.Sticker
+	52, // 20: kith.v1.Content.link:type_name -> kith.v1.Link
+	53, // 21: kith.v1.Content.location:type_name -> kith.v1.Location
+	55, // 22: kith.v1.Content.contact:type_name -> kith.v1.Contact
+	56, // 23: kith.v1.Content.custom:type_name -> kith.v1.Custom
+	46, // 24: kith.v1.Content.album:type_name -> kith.v1.Album
+	54, // 25: kith.v1.Content.live:type_name -> kith.v1.LiveLocation
+	47, // 26: kith.v1.Content.post:type_name -> kith.v1.Post
+	48, // 27: kith.v1.Content.shared_post:type_name -> kith.v1.SharedPost
+	39, // 28: kith.v1.Content.encrypted:type_name -> kith.v1.Encrypted
+	41, // 29: kith.v1.Text.entities:type_name -> kith.v1.TextEntity
+	52, // 30: kith.v1.Text.preview:type_name -> kith.v1.Link
+	42, // 31: kith.v1.Image.media:type_name -> kith.v1.Media
+	41, // 32: kith.v1.Image.caption_entities:type_name -> kith.v1.TextEntity
+	42, // 33: kith.v1.Voice.media:type_name -> kith.v1.Media
+	41, // 34: kith.v1.Voice.caption_entities:type_name -> kith.v1.TextEntity
+	42, // 35: kith.v1.Video.media:type_name -> kith.v1.Media
+	43, // 36: kith.v1.Video.poster:type_name -> kith.v1.Image
+	41, // 37: kith.v1.Video.caption_entities:type_name -> kith.v1.TextEntity
+	67, // 38: kith.v1.Album.items:type_name -> kith.v1.Album.Item
+	41, // 39: kith.v1.Album.caption_entities:type_name -> kith.v1.TextEntity
+	40, // 40: kith.v1.Post.text:type_name -> kith.v1.Text
+	67, // 41: kith.v1.Post.items:type_name -> kith.v1.Album.Item
+	52, // 42: kith.v1.Post.link:type_name -> kith.v1.Link
+	42, // 43: kith.v1.File.media:type_name -> kith.v1.Media
+	41, // 44: kith.v1.File.caption_entities:type_name -> kith.v1.TextEntity
+	50, // 45: kith.v1.File.audio:type_name -> kith.v1.AudioTags
+	42, // 46: kith.v1.Sticker.media:type_name -> kith.v1.Media
+	42, // 47: kith.v1.Link.media:type_name -> kith.v1.Media
+	38, // 48: kith.v1.MessageSent.content:type_name -> kith.v1.Content
+	58, // 49: kith.v1.MessageSent.replied:type_name -> kith.v1.MessageSent
+	57, // 50: kith.v1.MessageSent.forwarded:type_name -> kith.v1.Forwarded
+	59, // 51: kith.v1.MessageSent.generated:type_name -> kith.v1.Generated
+	68, // 52: kith.v1.MessageSent.markup:type_name -> kith.v1.ReplyMarkup
+	1,  // 53: kith.v1.Generated.ending:type_name -> kith.v1.Generated.Ending
+	61, // 54: kith.v1.ForwardedCopies.copies:type_name -> kith.v1.ForwardedCopy
+	58, // 55: kith.v1.MessageEdited.message:type_name -> kith.v1.MessageSent
+	43, // 56: kith.v1.Album.Item.image:type_name -> kith.v1.Image
+	45, // 57: kith.v1.Album.Item.video:type_name -> kith.v1.Video
+	2,  // 58: kith.v1.Messages.Send:input_type -> kith.v1.SendRequest
+	24, // 59: kith.v1.Messages.Edit:input_type -> kith.v1.EditRequest
+	26, // 60: kith.v1.Messages.Revoke:input_type -> kith.v1.RevokeRequest
+	30, // 61: kith.v1.Messages.Delete:input_type -> kith.v1.DeleteRequest
+	32, // 62: kith.v1.Messages.ClearHistory:input_type -> kith.v1.ClearHistoryRequest
+	34, // 63: kith.v1.Messages.EraseClearedPage:input_type -> kith.v1.EraseClearedPageRequest
+	7,  // 64: kith.v1.Messages.Forward:input_type -> kith.v1.ForwardRequest
+	9,  // 65: kith.v1.Messages.ReadForForward:input_type -> kith.v1.ReadForForwardRequest
+	12, // 66: kith.v1.Messages.IsProtected:input_type -> kith.v1.IsProtectedRequest
+	14, // 67: kith.v1.Messages.MayAttribute:input_type -> kith.v1.MayAttributeRequest
+	16, // 68: kith.v1.Messages.RecordCopies:input_type -> kith.v1.RecordCopiesRequest
+	18, // 69: kith.v1.Messages.RevokeCopies:input_type -> kith.v1.RevokeCopiesRequest
+	20, // 70: kith.v1.Messages.RevokeCopiesPage:input_type -> kith.v1.RevokeCopiesPageRequest
+	22, // 71: kith.v1.Messages.EraseCopiesPage:input_type -> kith.v1.EraseCopiesPageRequest
+	28, // 72: kith.v1.Messages.Limits:input_type -> kith.v1.MessageLimitsRequest
+	36, // 73: kith.v1.Messages.History:input_type -> kith.v1.HistoryRequest
+	5,  // 74: kith.v1.Messages.Send:output_type -> kith.v1.SendResponse
+	25, // 75: kith.v1.Messages.Edit:output_type -> kith.v1.EditResponse
+	27, // 76: kith.v1.Messages.Revoke:output_type -> kith.v1.RevokeResponse
+	31, // 77: kith.v1.Messages.Delete:output_type -> kith.v1.DeleteResponse
+	33, // 78: kith.v1.Messages.ClearHistory:output_type -> kith.v1.ClearHistoryResponse
+	35, // 79: kith.v1.Messages.EraseClearedPage:output_type -> kith.v1.EraseClearedPageResponse
+	8,  // 80: kith.v1.Messages.Forward:output_type -> kith.v1.ForwardResponse
+	10, // 81: kith.v1.Messages.ReadForForward:output_type -> kith.v1.ReadForForwardResponse
+	13, // 82: kith.v1.Messages.IsProtected:output_type -> kith.v1.IsProtectedResponse
+	15, // 83: kith.v1.Messages.MayAttribute:output_type -> kith.v1.MayAttributeResponse
+	17, // 84: kith.v1.Messages.RecordCopies:output_type -> kith.v1.RecordCopiesResponse
+	19, // 85: kith.v1.Messages.RevokeCopies:output_type -> kith.v1.RevokeCopiesResponse
+	21, // 86: kith.v1.Messages.RevokeCopiesPage:output_type -> kith.v1.RevokeCopiesPageResponse
+	23, // 87: kith.v1.Messages.EraseCopiesPage:output_type -> kith.v1.EraseCopiesPageResponse
+	29, // 88: kith.v1.Messages.Limits:output_type -> kith.v1.MessageLimitsResponse
+	37, // 89: kith.v1.Messages.History:output_type -> kith.v1.HistoryResponse
+	74, // [74:90] is the sub-list for method output_type
+	58, // [58:74] is the sub-list for method input_type
+	58, // [58:58] is the sub-list for extension type_name
+	58, // [58:58] is the sub-list for extension extendee
+	0,  // [0:58] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_messages_messages_proto_init() }
@@ -4890,13 +5123,13 @@ func file_actors_feature_messages_messages_proto_init() {
 	file_actors_conversation_markup_proto_init()
 	file_actors_pb_kernel_proto_init()
 	file_actors_pb_options_proto_init()
-	file_actors_feature_messages_messages_proto_msgTypes[33].OneofWrappers = []any{
+	file_actors_feature_messages_messages_proto_msgTypes[34].OneofWrappers = []any{
 		(*HistoryRequest_Before)(nil),
 		(*HistoryRequest_After)(nil),
 		(*HistoryRequest_Around)(nil),
 		(*HistoryRequest_At)(nil),
 	}
-	file_actors_feature_messages_messages_proto_msgTypes[35].OneofWrappers = []any{
+	file_actors_feature_messages_messages_proto_msgTypes[36].OneofWrappers = []any{
 		(*Content_Text)(nil),
 		(*Content_Image)(nil),
 		(*Content_Voice)(nil),
@@ -4913,7 +5146,7 @@ func file_actors_feature_messages_messages_proto_init() {
 		(*Content_SharedPost)(nil),
 		(*Content_Encrypted)(nil),
 	}
-	file_actors_feature_messages_messages_proto_msgTypes[63].OneofWrappers = []any{
+	file_actors_feature_messages_messages_proto_msgTypes[65].OneofWrappers = []any{
 		(*Album_Item_Image)(nil),
 		(*Album_Item_Video)(nil),
 	}
@@ -4923,7 +5156,7 @@ func file_actors_feature_messages_messages_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_messages_messages_proto_rawDesc), len(file_actors_feature_messages_messages_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   64,
+			NumMessages:   66,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

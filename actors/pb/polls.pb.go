@@ -32,9 +32,12 @@ type CreatePollRequest struct {
 	Quiz           *PollQuiz              `protobuf:"bytes,7,opt,name=quiz,proto3" json:"quiz,omitempty"`            // Makes the poll a quiz, and specifies the correct answer.
 	// The time until the poll closes automatically, up to 2,628,000 seconds (about a month). Zero keeps it
 	// open until Close is called.
-	Seconds           uint32   `protobuf:"varint,8,opt,name=seconds,proto3" json:"seconds,omitempty"`
-	Readers           *Readers `protobuf:"bytes,9,opt,name=readers,proto3" json:"readers,omitempty"`                                                  // As in SendRequest.
-	AutoDeleteSeconds uint32   `protobuf:"varint,10,opt,name=auto_delete_seconds,json=autoDeleteSeconds,proto3" json:"auto_delete_seconds,omitempty"` // As in SendRequest.
+	Seconds           uint32       `protobuf:"varint,8,opt,name=seconds,proto3" json:"seconds,omitempty"`
+	Readers           *Readers     `protobuf:"bytes,9,opt,name=readers,proto3" json:"readers,omitempty"`                                                  // As in SendRequest.
+	AutoDeleteSeconds uint32       `protobuf:"varint,10,opt,name=auto_delete_seconds,json=autoDeleteSeconds,proto3" json:"auto_delete_seconds,omitempty"` // As in SendRequest.
+	Reply             *Reply       `protobuf:"bytes,11,opt,name=reply,proto3" json:"reply,omitempty"`                                                     // As in SendRequest.
+	Silent            bool         `protobuf:"varint,12,opt,name=silent,proto3" json:"silent,omitempty"`                                                  // As in SendRequest.
+	Markup            *ReplyMarkup `protobuf:"bytes,13,opt,name=markup,proto3" json:"markup,omitempty"`                                                   // As in SendRequest.
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -137,6 +140,27 @@ func (x *CreatePollRequest) GetAutoDeleteSeconds() uint32 {
 		return x.AutoDeleteSeconds
 	}
 	return 0
+}
+
+func (x *CreatePollRequest) GetReply() *Reply {
+	if x != nil {
+		return x.Reply
+	}
+	return nil
+}
+
+func (x *CreatePollRequest) GetSilent() bool {
+	if x != nil {
+		return x.Silent
+	}
+	return false
+}
+
+func (x *CreatePollRequest) GetMarkup() *ReplyMarkup {
+	if x != nil {
+		return x.Markup
+	}
+	return nil
 }
 
 // PollQuiz contains a quiz's correct option and an explanation. It is revealed to each user after they
@@ -1093,6 +1117,7 @@ type Poll struct {
 	Multiple      bool                   `protobuf:"varint,3,opt,name=multiple,proto3" json:"multiple,omitempty"`
 	Quiz          *PollQuiz              `protobuf:"bytes,4,opt,name=quiz,proto3" json:"quiz,omitempty"`
 	ClosesAt      int64                  `protobuf:"varint,5,opt,name=closes_at,json=closesAt,proto3" json:"closes_at,omitempty"` // When the poll closes automatically, in Unix milliseconds, or 0 for never.
+	Bot           uint32                 `protobuf:"varint,6,opt,name=bot,proto3" json:"bot,omitempty"`                           // The author's member number if the author is a bot, which is notified of votes.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1158,6 +1183,13 @@ func (x *Poll) GetQuiz() *PollQuiz {
 func (x *Poll) GetClosesAt() int64 {
 	if x != nil {
 		return x.ClosesAt
+	}
+	return 0
+}
+
+func (x *Poll) GetBot() uint32 {
+	if x != nil {
+		return x.Bot
 	}
 	return 0
 }
@@ -1264,7 +1296,7 @@ var File_actors_feature_polls_polls_proto protoreflect.FileDescriptor
 
 const file_actors_feature_polls_polls_proto_rawDesc = "" +
 	"\n" +
-	" actors/feature/polls/polls.proto\x12\akith.v1\x1a&actors/feature/messages/messages.proto\x1a\x17actors/pb/options.proto\"\xf4\x02\n" +
+	" actors/feature/polls/polls.proto\x12\akith.v1\x1a actors/conversation/markup.proto\x1a&actors/feature/messages/messages.proto\x1a\x17actors/pb/options.proto\"\xe6\x03\n" +
 	"\x11CreatePollRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
@@ -1277,7 +1309,10 @@ const file_actors_feature_polls_polls_proto_rawDesc = "" +
 	"\aseconds\x18\b \x01(\rR\aseconds\x12*\n" +
 	"\areaders\x18\t \x01(\v2\x10.kith.v1.ReadersR\areaders\x12.\n" +
 	"\x13auto_delete_seconds\x18\n" +
-	" \x01(\rR\x11autoDeleteSeconds\"J\n" +
+	" \x01(\rR\x11autoDeleteSeconds\x12$\n" +
+	"\x05reply\x18\v \x01(\v2\x0e.kith.v1.ReplyR\x05reply\x12\x16\n" +
+	"\x06silent\x18\f \x01(\bR\x06silent\x122\n" +
+	"\x06markup\x18\r \x01(\v2\x14.kith.v1.ReplyMarkupB\x04\xb8\xb5\x18\x01R\x06markup\"J\n" +
 	"\bPollQuiz\x12\x16\n" +
 	"\x06option\x18\x01 \x01(\rR\x06option\x12&\n" +
 	"\vexplanation\x18\x02 \x01(\tB\x04\xb8\xb5\x18\x01R\vexplanation\"6\n" +
@@ -1338,13 +1373,14 @@ const file_actors_feature_polls_polls_proto_rawDesc = "" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq:\v\x92\xb5\x18\a\b\xd0\x01\x10\x02\x18\x01\"+\n" +
 	"\n" +
 	"PollClosed\x12\x10\n" +
-	"\x03seq\x18\x01 \x01(\x04R\x03seq:\v\x92\xb5\x18\a\b\xd1\x01\x10\x02\x18\x01\"\xc6\x01\n" +
+	"\x03seq\x18\x01 \x01(\x04R\x03seq:\v\x92\xb5\x18\a\b\xd1\x01\x10\x02\x18\x01\"\xd8\x01\n" +
 	"\x04Poll\x12\x18\n" +
 	"\aoptions\x18\x01 \x03(\tR\aoptions\x12\x1c\n" +
 	"\tanonymous\x18\x02 \x01(\bR\tanonymous\x12\x1a\n" +
 	"\bmultiple\x18\x03 \x01(\bR\bmultiple\x12%\n" +
 	"\x04quiz\x18\x04 \x01(\v2\x11.kith.v1.PollQuizR\x04quiz\x12\x1b\n" +
-	"\tcloses_at\x18\x05 \x01(\x03R\bclosesAt:&\x9a\xb5\x18\"\b\x90\x01\x1a\x14to show poll options0\x03@\x01J\x01\x01X\x02\"r\n" +
+	"\tcloses_at\x18\x05 \x01(\x03R\bclosesAt\x12\x10\n" +
+	"\x03bot\x18\x06 \x01(\rR\x03bot:&\x9a\xb5\x18\"\b\x90\x01\x1a\x14to show poll options0\x03@\x01J\x01\x01X\x02\"r\n" +
 	"\tPollTally\x12+\n" +
 	"\x06result\x18\x01 \x01(\v2\x13.kith.v1.PollResultR\x06result\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq:&\x9a\xb5\x18\"\b\x91\x01\x1a\x14to show poll results0\x03@\x01J\x01\x01X\x02\"\x80\x01\n" +
@@ -1395,33 +1431,37 @@ var file_actors_feature_polls_polls_proto_goTypes = []any{
 	(*PollTally)(nil),           // 19: kith.v1.PollTally
 	(*PollVote)(nil),            // 20: kith.v1.PollVote
 	(*Readers)(nil),             // 21: kith.v1.Readers
+	(*Reply)(nil),               // 22: kith.v1.Reply
+	(*ReplyMarkup)(nil),         // 23: kith.v1.ReplyMarkup
 }
 var file_actors_feature_polls_polls_proto_depIdxs = []int32{
 	1,  // 0: kith.v1.CreatePollRequest.quiz:type_name -> kith.v1.PollQuiz
 	21, // 1: kith.v1.CreatePollRequest.readers:type_name -> kith.v1.Readers
-	11, // 2: kith.v1.ListPollsResponse.polls:type_name -> kith.v1.PollItem
-	12, // 3: kith.v1.PollItem.result:type_name -> kith.v1.PollResult
-	1,  // 4: kith.v1.PollItem.solution:type_name -> kith.v1.PollQuiz
-	15, // 5: kith.v1.PollVotersResponse.voters:type_name -> kith.v1.PollVoter
-	1,  // 6: kith.v1.Poll.quiz:type_name -> kith.v1.PollQuiz
-	12, // 7: kith.v1.PollTally.result:type_name -> kith.v1.PollResult
-	0,  // 8: kith.v1.Polls.Create:input_type -> kith.v1.CreatePollRequest
-	3,  // 9: kith.v1.Polls.Vote:input_type -> kith.v1.PollVoteRequest
-	5,  // 10: kith.v1.Polls.Close:input_type -> kith.v1.ClosePollRequest
-	7,  // 11: kith.v1.Polls.TimeOut:input_type -> kith.v1.PollTimeOutRequest
-	9,  // 12: kith.v1.Polls.List:input_type -> kith.v1.ListPollsRequest
-	13, // 13: kith.v1.Polls.Voters:input_type -> kith.v1.PollVotersRequest
-	2,  // 14: kith.v1.Polls.Create:output_type -> kith.v1.CreatePollResponse
-	4,  // 15: kith.v1.Polls.Vote:output_type -> kith.v1.PollVoteResponse
-	6,  // 16: kith.v1.Polls.Close:output_type -> kith.v1.ClosePollResponse
-	8,  // 17: kith.v1.Polls.TimeOut:output_type -> kith.v1.PollTimeOutResponse
-	10, // 18: kith.v1.Polls.List:output_type -> kith.v1.ListPollsResponse
-	14, // 19: kith.v1.Polls.Voters:output_type -> kith.v1.PollVotersResponse
-	14, // [14:20] is the sub-list for method output_type
-	8,  // [8:14] is the sub-list for method input_type
-	8,  // [8:8] is the sub-list for extension type_name
-	8,  // [8:8] is the sub-list for extension extendee
-	0,  // [0:8] is the sub-list for field type_name
+	22, // 2: kith.v1.CreatePollRequest.reply:type_name -> kith.v1.Reply
+	23, // 3: kith.v1.CreatePollRequest.markup:type_name -> kith.v1.ReplyMarkup
+	11, // 4: kith.v1.ListPollsResponse.polls:type_name -> kith.v1.PollItem
+	12, // 5: kith.v1.PollItem.result:type_name -> kith.v1.PollResult
+	1,  // 6: kith.v1.PollItem.solution:type_name -> kith.v1.PollQuiz
+	15, // 7: kith.v1.PollVotersResponse.voters:type_name -> kith.v1.PollVoter
+	1,  // 8: kith.v1.Poll.quiz:type_name -> kith.v1.PollQuiz
+	12, // 9: kith.v1.PollTally.result:type_name -> kith.v1.PollResult
+	0,  // 10: kith.v1.Polls.Create:input_type -> kith.v1.CreatePollRequest
+	3,  // 11: kith.v1.Polls.Vote:input_type -> kith.v1.PollVoteRequest
+	5,  // 12: kith.v1.Polls.Close:input_type -> kith.v1.ClosePollRequest
+	7,  // 13: kith.v1.Polls.TimeOut:input_type -> kith.v1.PollTimeOutRequest
+	9,  // 14: kith.v1.Polls.List:input_type -> kith.v1.ListPollsRequest
+	13, // 15: kith.v1.Polls.Voters:input_type -> kith.v1.PollVotersRequest
+	2,  // 16: kith.v1.Polls.Create:output_type -> kith.v1.CreatePollResponse
+	4,  // 17: kith.v1.Polls.Vote:output_type -> kith.v1.PollVoteResponse
+	6,  // 18: kith.v1.Polls.Close:output_type -> kith.v1.ClosePollResponse
+	8,  // 19: kith.v1.Polls.TimeOut:output_type -> kith.v1.PollTimeOutResponse
+	10, // 20: kith.v1.Polls.List:output_type -> kith.v1.ListPollsResponse
+	14, // 21: kith.v1.Polls.Voters:output_type -> kith.v1.PollVotersResponse
+	16, // [16:22] is the sub-list for method output_type
+	10, // [10:16] is the sub-list for method input_type
+	10, // [10:10] is the sub-list for extension type_name
+	10, // [10:10] is the sub-list for extension extendee
+	0,  // [0:10] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_polls_polls_proto_init() }
@@ -1429,6 +1469,7 @@ func file_actors_feature_polls_polls_proto_init() {
 	if File_actors_feature_polls_polls_proto != nil {
 		return
 	}
+	file_actors_conversation_markup_proto_init()
 	file_actors_feature_messages_messages_proto_init()
 	file_actors_pb_options_proto_init()
 	type x struct{}

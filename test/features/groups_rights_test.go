@@ -55,6 +55,7 @@ func TestGroups_ContentRightsApplyToEveryMethod(t *testing.T) {
 		{pb.Right_SEND_LINKS, `text{text:"a.b.shop.COM!"}`, true},
 		{pb.Right_SEND_LINKS, `text{text:"here" entities{type:"link" length:4 value:"https://u"}}`, true},
 		{pb.Right_SEND_LINKS, `image{media{ref:"a"} caption:"shop.com"}`, true},
+		{pb.Right_SEND_LINKS, `voice{media{ref:"a"} caption:"a" caption_entities{type:"link" length:1 value:"https://shop.com"}}`, true},
 		{pb.Right_SEND_LINKS, `location{name:"shop.com"}`, true},
 		{pb.Right_SEND_LINKS, `text{text:"Fix main.go.Come at 7.30/8... Information."}`, false},
 	} {

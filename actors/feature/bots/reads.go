@@ -83,7 +83,32 @@ func readChat(v *entity.View, req *pb.BotReadChatRequest) (*pb.BotChat, error) {
 			chat.Messages = append(chat.Messages, m)
 		}
 	}
+	addDetails(v, chat.Messages)
 	return chat, nil
+}
+
+// addDetails adds the results of polls, and verifies the phone numbers that users share as their own.
+func addDetails(v *entity.View, messages []*pb.BotMessage) {
+	var pending []*pb.BotMessage
+	for _, m := range messages {
+		for ; m != nil; m = m.Replied {
+			if c := m.Sent.Content; conversation.IsPoll(c) || c.GetContact().GetPhone() != "" && m.Author != 0 {
+				pending = append(pending, m)
+			}
+		}
+	}
+	entity.Each(v, pending, func(m *pb.BotMessage) *pb.BotMessage {
+		if card := m.Sent.Content.GetContact(); card != nil {
+			m.OwnContact = entity.SubjectNumber(v.Self().Tenant, card.UserId) == m.Author &&
+				entity.AskOptional[*pb.OwnsNumberResponse](v, &pb.OwnsNumberRequest{User: m.Author, PhoneNumber: card.Phone}).GetYes()
+			return m
+		}
+		list := entity.AskOptional[*pb.ListPollsResponse](v, &pb.ListPollsRequest{ConversationId: v.Self().ID, Seqs: []uint64{m.Seq}})
+		if len(list.GetPolls()) > 0 {
+			m.Poll = list.Polls[0]
+		}
+		return m
+	})
 }
 
 // readMessage returns nil if seq is 0, or if the message is deleted or outside the scope.

@@ -40,6 +40,7 @@ var Feature = entity.Feature{Name: "contacts", Parts: []entity.Part{
 	entity.After(onAccountErased),
 	entity.Query(find),
 	entity.Query(mayFind),
+	entity.Query(ownsNumber),
 }, SimHints: entity.SimHints{
 	Values: map[string][]string{
 		"first_name": {"Ann", "Mum"}, "last_name": {"", "Lee"},

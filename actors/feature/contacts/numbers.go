@@ -79,14 +79,20 @@ func replaceOwn(tx *entity.Tx, number string, issued int64) {
 
 // beforeChangeProfile prevents users from showing a phone number that they have not verified.
 func beforeChangeProfile(tx *entity.Tx, req *pb.ChangeProfileRequest) error {
-	if req.GetPhoneNumber() == "" {
-		return nil
-	}
-	own, _ := ownNumber.Get(tx)
-	if digits, ok := phonenumber.Parse(req.GetPhoneNumber()); !ok || tx.HashPhone(digits) != own.GetNumber() {
+	if req.GetPhoneNumber() != "" && !isOwnNumber(&tx.View, req.GetPhoneNumber()) {
 		return errProfilePhoneNotVerified
 	}
 	return nil
+}
+
+func ownsNumber(v *entity.View, req *pb.OwnsNumberRequest) (*pb.OwnsNumberResponse, error) {
+	return &pb.OwnsNumberResponse{Yes: isOwnNumber(v, req.PhoneNumber)}, nil
+}
+
+func isOwnNumber(v *entity.View, number string) bool {
+	own, _ := ownNumber.Get(v)
+	digits, ok := phonenumber.Parse(number)
+	return ok && v.HashPhone(digits) == own.GetNumber()
 }
 
 // claimNumber runs on the phone number's entity. Carriers reassign numbers, so the user with the most

@@ -14,13 +14,13 @@ const openFor = time.Minute
 
 var openings = entity.TableBy[pb.OpenedOnceKey]()
 
-// beginOnce initializes the row of a new view-once image. The recipients are the current members.
+// beginOnce initializes the row of a new view-once image. The recipients are the current members, except bots.
 func beginOnce(tx *entity.Tx, seq uint64, row *pb.MessageFiles) error {
 	info := conversation.Of(tx)
 	if info.Large || conversation.HidesMembers(tx) {
 		return errViewOnceNotAllowed
 	}
-	row.Unopened = max(1, info.Members) - 1
+	row.Unopened = uint32(max(0, int(info.Members)-1-len(info.Bots)))
 	closeAt(tx, seq, row, tx.Now().Add(viewOnceTTL.Of(tx)))
 	return nil
 }

@@ -12,18 +12,15 @@ import (
 // none. Reusing a file counts as forwarding its message, so that it cannot bypass protection or deletion.
 func readFileSource(tx *entity.Tx, req *pb.SendRequest) (*pb.ForwardedMessage, error) {
 	from := req.FileSource
-	if from == nil || !tx.Caller().IsBot() || !hasForeignFiles(tx, req.Content) {
+	if from == nil || !entity.IsBot(tx.Caller().User) || !hasForeignFiles(tx, req.Content) {
 		return nil, nil
 	}
 	found, err := fetchOriginals(tx, &pb.ReadForForwardRequest{ConversationId: from.ConversationId, Seqs: []uint64{from.Seq}})
 	if err != nil {
 		return nil, err
 	}
-	source := found.Messages[0]
-	if _, err := conversation.Copy(tx, source.Content); err != nil {
-		return nil, err
-	}
-	return source, spendForwards(tx, 1)
+	_, err = conversation.Copy(tx, found.Messages[0].Content)
+	return found.Messages[0], err
 }
 
 // hasForeignFiles reports whether c contains a file that is neither the caller's nor a sticker from a pack.

@@ -67,8 +67,8 @@ func forward(tx *entity.Tx, req *pb.ForwardRequest) (*pb.ForwardResponse, error)
 	if err != nil {
 		return nil, err
 	}
-	if err := spendForwards(tx, len(lent.Messages)); err != nil {
-		return nil, err
+	if ok, err := user.SpendQuota(tx, "forwards", user.DailyQuota(maxForwarded.Of(tx)), len(lent.Messages)); !ok {
+		return nil, cmp.Or[error](err, errDailyForwardLimitReached)
 	}
 	resp, named := &pb.ForwardResponse{}, attributableAuthors(tx, lent.Messages)
 	taken := map[uint64]*pb.RecordCopiesRequest{}
@@ -92,13 +92,6 @@ func forward(tx *entity.Tx, req *pb.ForwardRequest) (*pb.ForwardResponse, error)
 	}
 	conversation.NotifyBotsOfMessages(tx, resp.Seqs...)
 	return resp, nil
-}
-
-func spendForwards(tx *entity.Tx, n int) error {
-	if ok, err := user.SpendQuota(tx, "forwards", user.DailyQuota(maxForwarded.Of(tx)), n); !ok {
-		return cmp.Or[error](err, errDailyForwardLimitReached)
-	}
-	return nil
 }
 
 // fetchOriginals reads the messages from the source conversation, which may also be the destination.

@@ -48,7 +48,11 @@ func send(tx *entity.Tx, req *pb.SendRequest) (*pb.SendResponse, error) {
 	if _, err := conversation.RequireTimedSender(tx, req.AutoDeleteSeconds); err != nil {
 		return nil, err
 	}
-	content, err := conversation.AcceptContent(tx, req.Content, nil)
+	source, err := readFileSource(tx, req)
+	if err != nil {
+		return nil, err
+	}
+	content, err := conversation.AcceptContent(tx, req.Content, source.GetContent())
 	if err != nil {
 		return nil, err
 	}
@@ -57,27 +61,14 @@ func send(tx *entity.Tx, req *pb.SendRequest) (*pb.SendResponse, error) {
 		return nil, err
 	}
 	message := &pb.MessageSent{Content: content, Markup: markup, System: tx.Caller().IsTenant(), Silent: req.Silent}
-	if err := reply(tx, message, req.Reply); err != nil {
+	if err := conversation.SetReply(tx, message, req.Reply); err != nil {
 		return nil, err
 	}
 	seq, err := conversation.Publish(tx, message, req.Readers)
+	if source != nil && err == nil {
+		recordFileSource(tx, seq, source)
+	}
 	return &pb.SendResponse{Seq: seq, At: tx.Now().UnixMilli()}, err
-}
-
-// reply validates to and sets the reply fields of message.
-func reply(tx *entity.Tx, message *pb.MessageSent, to *pb.Reply) error {
-	if to.GetSeq() == 0 {
-		return nil
-	}
-	answered, replied, err := conversation.ReplyTarget(tx, to)
-	if err != nil {
-		return err
-	}
-	message.ReplyTo, message.QuoteOffset, message.QuoteLength = to.Seq, to.QuoteOffset, to.QuoteLength
-	if conversation.AllMayRead(tx, to.Seq) {
-		message.Replied, message.RepliedBy = replied, answered.By
-	}
-	return nil
 }
 
 func edit(tx *entity.Tx, req *pb.EditRequest) (*pb.EditResponse, error) {

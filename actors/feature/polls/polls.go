@@ -58,12 +58,14 @@ func create(tx *entity.Tx, req *pb.CreatePollRequest) (*pb.CreatePollResponse, e
 	if req.Anonymous && conversation.Of(tx).Type == pb.Conversation_DIRECT {
 		return nil, errAnonymousPollInDirectChat
 	}
-	message, err := validate(tx, req)
+	sent, err := newMessage(tx, req)
 	if err != nil {
 		return nil, err
 	}
 	poll := &pb.Poll{Options: req.Options, Anonymous: req.Anonymous, Multiple: req.Multiple, Quiz: req.Quiz}
-	sent := &pb.MessageSent{Content: message}
+	if entity.IsBot(me.UserId) {
+		poll.Bot = me.Number
+	}
 	seq, err := conversation.Publish(tx, sent, req.Readers)
 	if err != nil {
 		return nil, err
@@ -79,6 +81,18 @@ func create(tx *entity.Tx, req *pb.CreatePollRequest) (*pb.CreatePollResponse, e
 	polls.Put(tx, pb.PollKey{Seq: seq}, poll)
 	tallies.Put(tx, pb.PollTallyKey{Seq: seq}, &pb.PollTally{Seq: seq, Result: &pb.PollResult{Votes: make([]uint32, len(req.Options))}})
 	return &pb.CreatePollResponse{Seq: seq, At: tx.Now().UnixMilli()}, nil
+}
+
+// newMessage checks req and returns the message that carries the poll.
+func newMessage(tx *entity.Tx, req *pb.CreatePollRequest) (sent *pb.MessageSent, err error) {
+	sent = &pb.MessageSent{Silent: req.Silent}
+	if sent.Content, err = validate(tx, req); err != nil {
+		return nil, err
+	}
+	if sent.Markup, err = conversation.AcceptMarkup(tx, req.Markup, tx.Caller().User); err != nil {
+		return nil, err
+	}
+	return sent, conversation.SetReply(tx, sent, req.Reply)
 }
 
 // validate checks req and returns the poll as message content.
@@ -176,7 +190,21 @@ func vote(tx *entity.Tx, req *pb.PollVoteRequest) (*pb.PollVoteResponse, error) 
 	}
 	tally.Seq = tx.EmitAnonymous(&pb.PollVoted{Seq: req.Seq})
 	tallies.Put(tx, pb.PollTallyKey{Seq: req.Seq}, tally)
+	notifyBot(tx, poll, req.Seq, chosen)
 	return &pb.PollVoteResponse{Seq: tally.Seq}, nil
+}
+
+// notifyBot reports the caller's vote to the bot that sent the poll, if Voters would show it to that bot.
+func notifyBot(tx *entity.Tx, poll *pb.Poll, seq uint64, options []uint32) {
+	if poll.Bot == 0 || poll.Anonymous {
+		return
+	}
+	for _, bot := range conversation.CurrentBots(tx) {
+		if bot.Number == poll.Bot && conversation.SeesMembers(tx, bot) {
+			update := &pb.BotUpdate{Kind: pb.BotUpdate_POLL_ANSWER, Seq: seq, User: tx.Caller().Number, PollOptions: options}
+			conversation.NotifyBot(tx, tx.Person(bot.UserId).Number, update)
+		}
+	}
 }
 
 // validateChoice checks the options of a vote and returns them in ascending order.

@@ -59,7 +59,7 @@ func show(v *entity.View, me *pb.Member, scope entity.ReadScope, seq uint64, pol
 		item.Result = tally.Result.CloneVT()
 		item.Result.Closed = isClosed(poll, tally.Result, v.Now())
 	}
-	if voted || item.Result.GetClosed() {
+	if voted || item.Result.GetClosed() || poll.Bot != 0 && poll.Bot == me.Number {
 		item.Solution = poll.Quiz
 	}
 	return item

@@ -306,6 +306,33 @@ export interface Methods {
    * token; use Devices.SignOut for that.
    */
   'Users.Token': [UserTokenRequest, UserTokenResponse];
+  /**
+   * Create sends a poll or quiz as a new message. The caller needs the SEND and SEND_POLLS rights. An
+   * anonymous poll in a direct conversation fails with `anonymous_poll_in_direct_chat`.
+   */
+  'Polls.Create': [CreatePollRequest, CreatePollResponse];
+  /**
+   * Vote casts, changes or retracts the caller's vote, and emits PollVoted. Any member can vote unless the
+   * REACT right is denied to them. It fails with `poll_closed` after the poll closes, and with
+   * `quiz_already_answered` if it would change a quiz answer.
+   */
+  'Polls.Vote': [PollVoteRequest, PollVoteResponse];
+  /**
+   * Close ends voting in a poll and emits PollClosed. The caller must be the poll's author or have the
+   * DELETE_MESSAGES right. Closing a poll again has no effect.
+   */
+  'Polls.Close': [ClosePollRequest, ClosePollResponse];
+  /**
+   * List returns up to 16 polls with their results and the caller's votes. Non-members receive only polls
+   * that are public posts.
+   */
+  'Polls.List': [ListPollsRequest, ListPollsResponse];
+  /**
+   * Voters returns a page of a poll's voters and their choices. The caller must be a member. In a tribe,
+   * it omits users who are hidden from the caller by a block. It fails with `poll_anonymous` for an
+   * anonymous poll, and with `subscribers_hidden` for a channel's subscribers.
+   */
+  'Polls.Voters': [PollVotersRequest, PollVotersResponse];
   /** List returns the caller's bots, and whether the server has bots turned on. */
   'Bots.List': [ListBotsRequest, ListBotsResponse];
   /** Get returns a bot's public settings. It fails with `bot_not_found` if the bot is deleted or suspended. */
@@ -1346,33 +1373,6 @@ export interface Methods {
    * `places_adults_only` if the caller cannot use the map.
    */
   'Places.Own': [OwnPlacesRequest, OwnPlacesResponse];
-  /**
-   * Create sends a poll or quiz as a new message. The caller needs the SEND and SEND_POLLS rights. An
-   * anonymous poll in a direct conversation fails with `anonymous_poll_in_direct_chat`.
-   */
-  'Polls.Create': [CreatePollRequest, CreatePollResponse];
-  /**
-   * Vote casts, changes or retracts the caller's vote, and emits PollVoted. Any member can vote unless the
-   * REACT right is denied to them. It fails with `poll_closed` after the poll closes, and with
-   * `quiz_already_answered` if it would change a quiz answer.
-   */
-  'Polls.Vote': [PollVoteRequest, PollVoteResponse];
-  /**
-   * Close ends voting in a poll and emits PollClosed. The caller must be the poll's author or have the
-   * DELETE_MESSAGES right. Closing a poll again has no effect.
-   */
-  'Polls.Close': [ClosePollRequest, ClosePollResponse];
-  /**
-   * List returns up to 16 polls with their results and the caller's votes. Non-members receive only polls
-   * that are public posts.
-   */
-  'Polls.List': [ListPollsRequest, ListPollsResponse];
-  /**
-   * Voters returns a page of a poll's voters and their choices. The caller must be a member. In a tribe,
-   * it omits users who are hidden from the caller by a block. It fails with `poll_anonymous` for an
-   * anonymous poll, and with `subscribers_hidden` for a channel's subscribers.
-   */
-  'Polls.Voters': [PollVotersRequest, PollVotersResponse];
   /** List returns the posts in a tribe or on a page that the caller can read, newest first. */
   'Posts.List': [ListPostsRequest, ListPostsResponse];
   /**
@@ -2014,6 +2014,8 @@ export type Query =
   | 'ServiceMessages.SecurityNotices'
   | 'DataRights.GetRestriction'
   | 'Users.Get'
+  | 'Polls.List'
+  | 'Polls.Voters'
   | 'Bots.List'
   | 'Bots.Get'
   | 'Bots.Menu'
@@ -2091,8 +2093,6 @@ export type Query =
   | 'Places.Get'
   | 'Places.Around'
   | 'Places.Own'
-  | 'Polls.List'
-  | 'Polls.Voters'
   | 'Posts.List'
   | 'Posts.OfPerson'
   | 'Posts.Get'
@@ -2172,6 +2172,8 @@ export interface Events {
   ProcessingRestrictionChanged: ProcessingRestrictionChanged;
   CaseQueued: CaseQueued;
   CaseDeadlineAlert: CaseDeadlineAlert;
+  PollVoted: PollVoted;
+  PollClosed: PollClosed;
   OwnBotsChanged: OwnBotsChanged;
   CallbackAnswered: CallbackAnswered;
   BotChanged: BotChanged;
@@ -2246,8 +2248,6 @@ export interface Events {
   Pinned: Pinned;
   Unpinned: Unpinned;
   PlaceChanged: PlaceChanged;
-  PollVoted: PollVoted;
-  PollClosed: PollClosed;
   PostChanged: PostChanged;
   StatusChanged: StatusChanged;
   PrivacyChanged: PrivacyChanged;
@@ -2663,6 +2663,8 @@ export interface SendRequest {
    * turned off, the call fails with `auto_delete_timer_changed`. Zero skips the check.
    */
   auto_delete_seconds?: number;
+  /** Lets a bot send the files of another user. Ignored for other callers. */
+  file_source?: FileSource;
   /** Notify the recipients without a sound. */
   silent?: boolean;
   /** Only bots can set it. */
@@ -2693,6 +2695,15 @@ export interface Readers {
   kind?: ReadersKind;
   /** Up to 100 members. Required for CHOSEN, and empty otherwise. */
   user_ids?: string[];
+}
+
+/**
+ * A FileSource is the message from which a bot takes another user's files. The rules of Forward apply, so
+ * the new message is deleted with its source.
+ */
+export interface FileSource {
+  conversation_id?: number;
+  seq?: number;
 }
 
 export interface SendResponse {
@@ -2726,6 +2737,8 @@ export interface ForwardRequest {
   to_conversation_id: number;
   /** As in SendRequest. */
   auto_delete_seconds?: number;
+  /** As in SendRequest. */
+  silent?: boolean;
 }
 
 export interface ForwardResponse {
@@ -2942,6 +2955,10 @@ export interface Image {
   blur?: string;
   /** Makes the image view-once (see Files.Open). It cannot be forwarded, edited or scheduled. */
   once?: boolean;
+  /** The formatting of the caption. */
+  caption_entities?: TextEntity[];
+  /** Whether the image was sent as an animation, such as a GIF. */
+  animation?: boolean;
 }
 
 export interface Voice {
@@ -2949,6 +2966,9 @@ export interface Voice {
   duration_ms?: number;
   /** Up to 256 amplitude samples, each from 0 to 255. */
   waveform?: string;
+  caption?: string;
+  /** The formatting of the caption. */
+  caption_entities?: TextEntity[];
 }
 
 export interface Video {
@@ -2959,6 +2979,10 @@ export interface Video {
   caption?: string;
   /** The preview image. It must not have a caption. */
   poster?: Image;
+  /** The formatting of the caption. */
+  caption_entities?: TextEntity[];
+  /** Clients play the video like a GIF: automatically, muted and in a loop. */
+  animation?: boolean;
 }
 
 export interface AlbumItem {
@@ -2971,6 +2995,8 @@ export interface AlbumItem {
 export interface Album {
   items?: AlbumItem[];
   caption?: string;
+  /** The formatting of the caption. */
+  caption_entities?: TextEntity[];
 }
 
 /**
@@ -2997,6 +3023,19 @@ export interface File {
   media?: Media;
   name?: string;
   caption?: string;
+  /** The formatting of the caption. */
+  caption_entities?: TextEntity[];
+  /** Set if the file was sent as music. */
+  audio?: AudioTags;
+}
+
+/** AudioTags describes an audio file. The sender supplies the fields, and all are optional. */
+export interface AudioTags {
+  /** Up to 255 characters. */
+  title?: string;
+  /** Up to 255 characters. */
+  performer?: string;
+  duration_ms?: number;
 }
 
 /**
@@ -4838,6 +4877,159 @@ export interface UserTokenRequest {
 
 export interface UserTokenResponse {
   access_token?: string;
+}
+
+export interface CreatePollRequest {
+  conversation_id: number;
+  request_id?: string;
+  /** Up to 300 characters. */
+  question?: string;
+  /** 1 to 12 options of up to 100 characters each. */
+  options?: string[];
+  /** Whether the voters are hidden from everyone. */
+  anonymous?: boolean;
+  /** Whether users can select several options. Not allowed in a quiz. */
+  multiple?: boolean;
+  /** Makes the poll a quiz, and specifies the correct answer. */
+  quiz?: PollQuiz;
+  /**
+   * The time until the poll closes automatically, up to 2,628,000 seconds (about a month). Zero keeps it
+   * open until Close is called.
+   */
+  seconds?: number;
+  /** As in SendRequest. */
+  readers?: Readers;
+  /** As in SendRequest. */
+  auto_delete_seconds?: number;
+  /** As in SendRequest. */
+  reply?: Reply;
+  /** As in SendRequest. */
+  silent?: boolean;
+  /** As in SendRequest. */
+  markup?: ReplyMarkup;
+}
+
+/**
+ * PollQuiz contains a quiz's correct option and an explanation. It is revealed to each user after they
+ * vote, and to everyone after the poll closes.
+ */
+export interface PollQuiz {
+  /** The 1-based number of the correct option. */
+  option?: number;
+  /** Up to 200 characters. */
+  explanation?: string;
+}
+
+export interface CreatePollResponse {
+  /** Seq of the message. */
+  seq?: number;
+  /** Unix milliseconds. */
+  at?: number;
+}
+
+/**
+ * PollVoteRequest contains all options that the caller votes for. It replaces their earlier
+ * vote; without options, it withdraws that vote. In a quiz, the first vote is final.
+ */
+export interface PollVoteRequest {
+  conversation_id: number;
+  request_id?: string;
+  /** Seq of the poll's message. */
+  seq?: number;
+  /** The 1-based numbers of the selected options. */
+  options?: number[];
+}
+
+/** PollVoteResponse contains the seq of the PollVoted event, or 0 if the vote was unchanged. */
+export interface PollVoteResponse {
+  seq?: number;
+}
+
+export interface ClosePollRequest {
+  conversation_id: number;
+  request_id?: string;
+  /** Seq of the poll's message. */
+  seq?: number;
+}
+
+export interface ClosePollResponse {
+  /** The seq of the PollClosed event, or 0 if the poll was already closed. */
+  seq?: number;
+}
+
+export interface ListPollsRequest {
+  conversation_id: number;
+  /** Seqs of up to 16 messages. */
+  seqs?: number[];
+}
+
+/**
+ * ListPollsResponse contains the requested polls that the caller may see. Messages that are
+ * not polls are left out.
+ */
+export interface ListPollsResponse {
+  polls?: PollItem[];
+}
+
+export interface PollItem {
+  /** Seq of the message that contains the question. */
+  seq?: number;
+  options?: string[];
+  anonymous?: boolean;
+  multiple?: boolean;
+  quiz?: boolean;
+  /** When the poll closes automatically, in Unix milliseconds, or 0 for never. */
+  closes_at?: number;
+  /** Numbers of the options that the caller voted for. */
+  mine?: number[];
+  /** Absent if the caller has left the conversation and the result has changed since. */
+  result?: PollResult;
+  /** A quiz's answer. Set once the caller has voted or the poll is closed. */
+  solution?: PollQuiz;
+}
+
+export interface PollResult {
+  /** Number of votes for each option, in the order of the options. */
+  votes?: number[];
+  /** The number of users who voted. */
+  voters?: number;
+  closed?: boolean;
+}
+
+export interface PollVotersRequest {
+  conversation_id: number;
+  /** Seq of the poll's message. */
+  seq?: number;
+  /** Return only voters for this 1-based option. Zero means all voters. */
+  option?: number;
+  cursor?: string;
+  limit?: number;
+}
+
+export interface PollVotersResponse {
+  voters?: PollVoter[];
+  /** The cursor for the next page. Empty on the last page. */
+  cursor?: string;
+}
+
+export interface PollVoter {
+  user_id?: string;
+  options?: number[];
+}
+
+/**
+ * PollVoted is sent to a conversation's members when a poll's result changes. It reveals neither the vote
+ * nor the voter; call List for the new result.
+ */
+export interface PollVoted {
+  /** Seq of the poll's message. */
+  seq?: number;
+}
+
+/** PollClosed is sent to a conversation's members when a poll is closed manually or by its timer. */
+export interface PollClosed {
+  /** Seq of the poll's message. */
+  seq?: number;
 }
 
 /** BotSettings contains the settings that a bot's owner chooses. All of them are public. */
@@ -9369,153 +9561,6 @@ export interface Place {
  * the coordinates to keep them out of the event log; call Places.Get for them.
  */
 export type PlaceChanged = Record<string, never>;
-
-export interface CreatePollRequest {
-  conversation_id: number;
-  request_id?: string;
-  /** Up to 300 characters. */
-  question?: string;
-  /** 1 to 12 options of up to 100 characters each. */
-  options?: string[];
-  /** Whether the voters are hidden from everyone. */
-  anonymous?: boolean;
-  /** Whether users can select several options. Not allowed in a quiz. */
-  multiple?: boolean;
-  /** Makes the poll a quiz, and specifies the correct answer. */
-  quiz?: PollQuiz;
-  /**
-   * The time until the poll closes automatically, up to 2,628,000 seconds (about a month). Zero keeps it
-   * open until Close is called.
-   */
-  seconds?: number;
-  /** As in SendRequest. */
-  readers?: Readers;
-  /** As in SendRequest. */
-  auto_delete_seconds?: number;
-}
-
-/**
- * PollQuiz contains a quiz's correct option and an explanation. It is revealed to each user after they
- * vote, and to everyone after the poll closes.
- */
-export interface PollQuiz {
-  /** The 1-based number of the correct option. */
-  option?: number;
-  /** Up to 200 characters. */
-  explanation?: string;
-}
-
-export interface CreatePollResponse {
-  /** Seq of the message. */
-  seq?: number;
-  /** Unix milliseconds. */
-  at?: number;
-}
-
-/**
- * PollVoteRequest contains all options that the caller votes for. It replaces their earlier
- * vote; without options, it withdraws that vote. In a quiz, the first vote is final.
- */
-export interface PollVoteRequest {
-  conversation_id: number;
-  request_id?: string;
-  /** Seq of the poll's message. */
-  seq?: number;
-  /** The 1-based numbers of the selected options. */
-  options?: number[];
-}
-
-/** PollVoteResponse contains the seq of the PollVoted event, or 0 if the vote was unchanged. */
-export interface PollVoteResponse {
-  seq?: number;
-}
-
-export interface ClosePollRequest {
-  conversation_id: number;
-  request_id?: string;
-  /** Seq of the poll's message. */
-  seq?: number;
-}
-
-export interface ClosePollResponse {
-  /** The seq of the PollClosed event, or 0 if the poll was already closed. */
-  seq?: number;
-}
-
-export interface ListPollsRequest {
-  conversation_id: number;
-  /** Seqs of up to 16 messages. */
-  seqs?: number[];
-}
-
-/**
- * ListPollsResponse contains the requested polls that the caller may see. Messages that are
- * not polls are left out.
- */
-export interface ListPollsResponse {
-  polls?: PollItem[];
-}
-
-export interface PollItem {
-  /** Seq of the message that contains the question. */
-  seq?: number;
-  options?: string[];
-  anonymous?: boolean;
-  multiple?: boolean;
-  quiz?: boolean;
-  /** When the poll closes automatically, in Unix milliseconds, or 0 for never. */
-  closes_at?: number;
-  /** Numbers of the options that the caller voted for. */
-  mine?: number[];
-  /** Absent if the caller has left the conversation and the result has changed since. */
-  result?: PollResult;
-  /** A quiz's answer. Set once the caller has voted or the poll is closed. */
-  solution?: PollQuiz;
-}
-
-export interface PollResult {
-  /** Number of votes for each option, in the order of the options. */
-  votes?: number[];
-  /** The number of users who voted. */
-  voters?: number;
-  closed?: boolean;
-}
-
-export interface PollVotersRequest {
-  conversation_id: number;
-  /** Seq of the poll's message. */
-  seq?: number;
-  /** Return only voters for this 1-based option. Zero means all voters. */
-  option?: number;
-  cursor?: string;
-  limit?: number;
-}
-
-export interface PollVotersResponse {
-  voters?: PollVoter[];
-  /** The cursor for the next page. Empty on the last page. */
-  cursor?: string;
-}
-
-export interface PollVoter {
-  user_id?: string;
-  options?: number[];
-}
-
-/**
- * PollVoted is sent to a conversation's members when a poll's result changes. It reveals neither the vote
- * nor the voter; call List for the new result.
- */
-export interface PollVoted {
-  /** Seq of the poll's message. */
-  seq?: number;
-}
-
-/** PollClosed is sent to a conversation's members when a poll is closed manually or by its timer. */
-export interface PollClosed {
-  /** Seq of the poll's message. */
-  seq?: number;
-}
 
 export interface ListPostsRequest {
   conversation_id: number;
