@@ -7,7 +7,10 @@ const some = (all: (string | undefined)[]) => [...new Set(all.filter((text): tex
 
 export function extractText(c: Content) {
   const [text, link] = [c.text ?? c.post?.text, linkOf(c)];
-  const hidden = textOf(c).entities?.filter((e) => e.type === 'link').map((e) => e.value) ?? [];
+  const hidden =
+    textOf(c)
+      .entities?.filter((e) => e.type === 'link')
+      .map((e) => e.value) ?? [];
   const point = c.location && `${c.location.latitude ?? 0}, ${c.location.longitude ?? 0}`;
   return {
     texts: some([

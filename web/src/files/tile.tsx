@@ -45,7 +45,8 @@ interface Props extends Omit<AttachmentProps, 'content'> {
  * stop, and `open` overrides the click action.
  */
 export function Tile({ item, index, grow, stop, label, open, conversation, message, sending }: Props) {
-  const clip = message && isInlineVideo(item.video) && !isEncryptedFile(item.video?.media?.ref) ? item.video : undefined;
+  const clip =
+    message && isInlineVideo(item.video) && !isEncryptedFile(item.video?.media?.ref) ? item.video : undefined;
   const loops = clip?.animation && !matchMedia('(prefers-reduced-motion: reduce)').matches;
   const image = item.image ?? item.video?.poster;
   const ref = (clip ?? image)?.media?.ref;
@@ -99,7 +100,12 @@ export function Tile({ item, index, grow, stop, label, open, conversation, messa
       onClick={click}
     >
       {blur && !isFinal(troubled) && <img src={blur} alt="" />}
-      {src && (clip ? <video src={src} autoplay={loops} loop muted playsInline /> : <img src={src} alt="" draggable={false} />)}
+      {src &&
+        (clip ? (
+          <video src={src} autoplay={loops} loop muted playsInline />
+        ) : (
+          <img src={src} alt="" draggable={false} />
+        ))}
       {troubled ? (
         <FileErrorLabel trouble={troubled} />
       ) : covered ? (
@@ -107,7 +113,9 @@ export function Tile({ item, index, grow, stop, label, open, conversation, messa
           <Icon name="hourglass" />
           <span>{strings.uncover}</span>
         </span>
-      ) : loops ? (<span class="pill">GIF</span>) : (
+      ) : loops ? (
+        <span class="pill">GIF</span>
+      ) : (
         item.video &&
         message && (
           <>

@@ -26,10 +26,7 @@ export function fullPreviewText(message: MessageSent | undefined): string {
   const text = maskSpoilers(textOf(c)).replaceAll('\n', ' ');
   if (c.text) return pollOf(message) ? `${t.poll}: ${pollOf(message)}` : text;
   if (c.post)
-    return (
-      text ||
-      (c.post.items ? (c.post.items[0]!.video ? t.video : t.photo) : (c.post.link?.url ?? t.post))
-    );
+    return text || (c.post.items ? (c.post.items[0]!.video ? t.video : t.photo) : (c.post.link?.url ?? t.post));
   if (c.shared_post) return t.post;
   const kind = c.image
     ? c.image.once
@@ -39,7 +36,9 @@ export function fullPreviewText(message: MessageSent | undefined): string {
       ? t.video
       : c.album
         ? t.album
-        : c.voice ? t.voice : c.file && (truncate(c.file.name) || t.file);
+        : c.voice
+          ? t.voice
+          : c.file && (truncate(c.file.name) || t.file);
   if (kind) return text ? `${kind} · ${text}` : kind;
   if (c.sticker) return `${truncate(c.sticker.emoji)} ${t.sticker}`.trim();
   if (c.link) return truncate(c.link.title || c.link.url) || t.link;

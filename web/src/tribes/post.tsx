@@ -78,7 +78,6 @@ export const icons: Record<ReadersKind, IconName> = {
 export const readersOf = (kind: ReadersKind | undefined, page: unknown) =>
   !kind || kind === 'KIND_UNSPECIFIED' || kind === 'MEMBERS' ? (page ? 'FOLLOWERS' : 'MEMBERS') : kind;
 
-
 export const isAlbum = (c?: Content) => Boolean(c?.text?.entities?.some((e) => e.type === 'album'));
 
 interface PostProps {
