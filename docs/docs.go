@@ -89,6 +89,7 @@ func (s *site) chapters() []chapter {
 			guide("backend", "Sign tokens on your backend, and call the API with a server key."),
 			guide("webhooks", "Receive events on your backend, and check messages before they are sent."),
 			guide("bots", "Write a bot with any Telegram bot library, and control what it can see."),
+			guide("bot-media", "Send and receive files, albums and polls with a bot."),
 			guide("accounts", "Sign users up and in, and recover stolen accounts."),
 			guide("people", "Manage devices, ages, consents and contacts, and export or delete user data."),
 			guide("rights", "Answer privacy requests, and preserve or disclose data under a legal order."),

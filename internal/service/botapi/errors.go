@@ -93,6 +93,15 @@ var errorsByReason = map[string]*apiError{
 	"revoke_window_expired":           badRequest("message can't be deleted for everyone"),
 
 	// Files and other content.
+	"file_empty":         badRequest("file must be non-empty"),
+	"file_too_large":     errFileTooBig,
+	"upload_not_found":   errWrongFile,
+	"file_type_mismatch": badRequest("type of file mismatch"),
+	"invalid_image":      badRequest("IMAGE_PROCESS_FAILED"),
+	"too_many_pixels":    badRequest("PHOTO_INVALID_DIMENSIONS"),
+	"chat_protected":     badRequest("message has protected content and can't be forwarded"),
+	"reaction_not_emoji": errReactionInvalid,
+	"too_many_reactions": badRequest("REACTIONS_TOO_MANY"),
 
 	// Chat members.
 

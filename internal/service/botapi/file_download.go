@@ -3,6 +3,7 @@ package botapi
 import (
 	"cmp"
 	"net/http"
+	"net/url"
 	"path"
 	"regexp"
 	"strings"
@@ -53,7 +54,8 @@ func (s *Service) serveFile(x *httpapi.Exchange) *httpapi.Problem {
 	if err != nil {
 		return problemOf(err)
 	}
-	id, _, _ := strings.Cut(path.Base(x.PathValue("path")), ".")
+	filePath, _ := url.PathUnescape(x.PathValue("path")) // On an error it is empty, which names no file.
+	id, _, _ := strings.Cut(path.Base(filePath), ".")
 	_, f, err := r.findDownload(id)
 	switch {
 	case err == nil:

@@ -43,21 +43,34 @@ func (r *request) takeRequest() error {
 
 // takeMessage charges one message to the limits of the chat and of the bot, or to neither.
 func (r *request) takeMessage(chat chatRef) error {
-	perChat := ratelimit.BotGroupMessagesPerMinute
-	if chat.peer != nil {
-		perChat = ratelimit.BotChatMessagesPerMinute
-	}
-	key, rate, now := botChat{r.bot.caller.Ref(), chat.conversation}, chatRate(perChat.Of(r.bot.policy)), r.Now()
+	rate, total := r.messageRates(chat)
+	key, now := botChat{r.bot.caller.Ref(), chat.conversation}, r.Now()
 	if wait := r.limits.chatMessages.Take(key, rate, now); wait > 0 {
 		return tooManyRequests(wait)
 	}
-	total := ratelimit.Per(ratelimit.BotMessagesPerSecond.Of(r.bot.policy), time.Second)
-	total.Burst = max(total.Burst, minBotBurst)
 	wait := r.limits.messages.Take(key.bot, total, now)
 	if wait > 0 {
 		r.limits.chatMessages.Refund(key, rate)
 	}
 	return rateError(wait)
+}
+
+// chargeMessages charges n more messages, even beyond the limits. If it failed instead, each retry of a large
+// album would use up the tokens that the next retry needs.
+func (r *request) chargeMessages(chat chatRef, n int) {
+	rate, total := r.messageRates(chat)
+	r.limits.chatMessages.Charge(botChat{r.bot.caller.Ref(), chat.conversation}, rate, n, r.Now())
+	r.limits.messages.Charge(r.bot.caller.Ref(), total, n, r.Now())
+}
+
+func (r *request) messageRates(chat chatRef) (inChat, total ratelimit.Rate) {
+	perChat := ratelimit.BotGroupMessagesPerMinute
+	if chat.peer != nil {
+		perChat = ratelimit.BotChatMessagesPerMinute
+	}
+	total = ratelimit.Per(ratelimit.BotMessagesPerSecond.Of(r.bot.policy), time.Second)
+	total.Burst = max(total.Burst, minBotBurst)
+	return chatRate(perChat.Of(r.bot.policy)), total
 }
 
 // takeEdit charges one edit. Edits have their own bucket, so that a progress bar cannot block a reply.

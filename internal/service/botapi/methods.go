@@ -24,6 +24,23 @@ func listMethods() []*method {
 		newMethod("answerCallbackQuery", answerCallbackQuery),
 
 		// Files and other content.
+		newMethod("sendPhoto", sendFile(kindPhoto)),
+		newMethod("sendVideo", sendFile(kindVideo)),
+		newMethod("sendAnimation", sendFile(kindAnimation)),
+		newMethod("sendAudio", sendFile(kindAudio)),
+		newMethod("sendVoice", sendFile(kindVoice)),
+		newMethod("sendDocument", sendFile(kindDocument)),
+		newMethod("sendSticker", sendFile(kindSticker)),
+		newMethod("sendMediaGroup", sendMediaGroup),
+		newMethod("sendLocation", sendLocation),
+		newMethod("sendPoll", sendPoll),
+		newMethod("stopPoll", stopPoll),
+		newMethod("editMessageCaption", editMessageCaption),
+		newMethod("setMessageReaction", setMessageReaction),
+		newMethod("forwardMessage", forwardMessage),
+		newMethod("copyMessage", copyMessage),
+		newMethod("getFile", getFile),
+		newMethod("getUserProfilePhotos", getUserProfilePhotos),
 
 		// Chats and their members.
 

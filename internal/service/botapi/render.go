@@ -129,7 +129,17 @@ func (v *view) setSender(out *Message, author uint64) {
 // unsupported content has none of them.
 func (v *view) renderContent(out *Message, conversation uint64, m *pb.BotMessage, item uint32) {
 	switch content := m.Sent.Content.Type.(type) {
+	case *pb.Content_Image, *pb.Content_Video, *pb.Content_Voice, *pb.Content_File, *pb.Content_Sticker, *pb.Content_Album:
+		v.renderMedia(out, conversation, m, item)
+	case *pb.Content_Location:
+		out.Location = &Location{content.Location.GetLatitude(), content.Location.GetLongitude(), content.Location.GetAccuracyM()}
+	case *pb.Content_Contact:
+		out.Contact = renderContact(m)
 	case *pb.Content_Text:
+		if m.Poll != nil {
+			out.Poll = v.r.renderPoll(conversation, m)
+			return
+		}
 		out.Text, out.Entities = content.Text.GetText(), v.entities(content.Text.GetText(), content.Text.GetEntities())
 	case *pb.Content_Link:
 		out.Text, out.Entities = content.Link.GetUrl(), v.entities(content.Link.GetUrl(), nil)

@@ -24,6 +24,7 @@ var updateRenderers = map[pb.BotUpdate_Kind]updateRenderer{
 	pb.BotUpdate_CALLBACK_QUERY:      renderCallbackQuery,
 
 	// Polls.
+	pb.BotUpdate_POLL_ANSWER: renderPollAnswer,
 
 	// Chat members.
 

@@ -116,9 +116,14 @@ func (o *outgoing) setQuote(p *replyParameters) error {
 
 // send sends content with Messages.Send, and returns the new message.
 func (o *outgoing) send(content *pb.Content) (*Message, error) {
+	return o.sendAttachment(attachment{content: content})
+}
+
+// sendAttachment is like send for content that may contain another user's file.
+func (o *outgoing) sendAttachment(a attachment) (*Message, error) {
 	return o.sendWith(func(reply *pb.Reply) (uint64, error) {
 		sent, err := call[*pb.SendResponse](o.r, &pb.SendRequest{
-			ConversationId: o.chat.conversation, Content: content, Reply: reply, Silent: o.silent, Markup: o.markup,
+			ConversationId: o.chat.conversation, Content: a.content, FileSource: a.source, Reply: reply, Silent: o.silent, Markup: o.markup,
 		})
 		return sent.GetSeq(), err
 	})

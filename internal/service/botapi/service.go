@@ -50,6 +50,7 @@ type Service struct {
 	limits  limits
 	tokens  *ratelimit.Cache[tokenKey, tokenState]
 	spooled spoolBudget
+	probes  chan struct{} // a semaphore of size maxProbes
 
 	ctx  context.Context // canceled by Stop
 	stop context.CancelCauseFunc
@@ -62,6 +63,7 @@ func New(deps Deps) (*Service, error) {
 		return nil, err
 	}
 	s := &Service{Deps: deps, methods: methodsByName(), metrics: m, limits: newLimits()}
+	s.probes = make(chan struct{}, maxProbes)
 	s.tokens = ratelimit.NewCache[tokenKey, tokenState](maxKnownTokens)
 	s.ctx, s.stop = context.WithCancelCause(context.Background())
 	return s, nil
@@ -74,6 +76,7 @@ func (s *Service) Mount(h *httpapi.Server) error {
 			Path: "/bot{token}/{method...}", Name: "bot_api", Methods: []string{fasthttp.MethodGet, fasthttp.MethodPost},
 			Serve: s.serveMethod, WriteError: writeError,
 		},
+		httpapi.Route{Path: "/file/bot{token}/{path...}", Name: "bot_file", Serve: s.serveFile, WriteError: writeError},
 	))
 }
 

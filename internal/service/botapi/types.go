@@ -13,6 +13,7 @@ type Update struct {
 	CallbackQuery     *CallbackQuery `json:"callback_query,omitempty"`
 
 	// Polls.
+	PollAnswer *PollAnswer `json:"poll_answer,omitempty"`
 
 	// Chat members.
 
@@ -69,6 +70,19 @@ type Message struct {
 	ReplyMarkup    *InlineKeyboardMarkup `json:"reply_markup,omitempty"`
 
 	// Files and other content.
+	MediaGroupID    string          `json:"media_group_id,omitempty"`
+	Photo           []PhotoSize     `json:"photo,omitempty"`
+	Video           *Video          `json:"video,omitempty"`
+	Animation       *Video          `json:"animation,omitempty"`
+	Audio           *Audio          `json:"audio,omitempty"`
+	Voice           *Audio          `json:"voice,omitempty"`
+	Document        *Document       `json:"document,omitempty"`
+	Sticker         *Sticker        `json:"sticker,omitempty"`
+	Caption         string          `json:"caption,omitempty"`
+	CaptionEntities []MessageEntity `json:"caption_entities,omitempty"`
+	Location        *Location       `json:"location,omitempty"`
+	Contact         *Contact        `json:"contact,omitempty"`
+	Poll            *Poll           `json:"poll,omitempty"`
 
 	// Payments.
 }
