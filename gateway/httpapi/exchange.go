@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"math/rand/v2"
+	"net/netip"
 	"net/url"
 	"slices"
 	"strings"
@@ -35,6 +36,8 @@ type Exchange struct {
 	allowed func() *Problem // revalidates the server key; nil for user tokens
 	scopes  []pb.Op_Scope   // the server key's scopes
 	begun   bool            // a command was submitted and may have taken effect
+
+	clientSlot netip.Prefix // the address that withClientLimit has charged, if any
 }
 
 // Header returns the value of a request header, or "".

@@ -43,10 +43,11 @@ type listener struct {
 	addresses   *ratelimit.Addresses
 	connMetrics connMetrics
 
-	mu        sync.Mutex // guards the fields below, and conn.evictable
+	mu        sync.Mutex // guards the fields below, conn.evictable and conn.longPoll
 	conns     map[*conn]struct{}
 	evictable ratelimit.EvictionQueue[*conn] // may be closed to make room
 	backlog   backlog
+	longPolls int // the number of conns that are exempt from limits
 }
 
 func newListener(ln net.Listener, l limits, c connMetrics) *listener {
@@ -94,7 +95,7 @@ func (l *listener) admit(raw net.Conn) *conn {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if len(l.conns) >= l.limits.conns && !l.evict(l.evictable.Next()) {
+	if len(l.conns)-l.longPolls >= l.limits.conns && !l.evict(l.evictable.Next()) {
 		return nil
 	}
 	if !l.take(c.prefix) {
@@ -142,7 +143,11 @@ func (l *listener) releaseLocked(c *conn) {
 		return
 	}
 	delete(l.conns, c)
-	l.addresses.Release(c.prefix)
+	if c.longPoll != nil {
+		l.releaseLongPoll(c)
+	} else {
+		l.addresses.Release(c.prefix)
+	}
 	l.connMetrics.open.Dec()
 	l.clearBacklog(c)
 	c.removeEvictable()
@@ -169,7 +174,7 @@ func (c *conn) MarkIdle() {
 	l := c.listener
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if _, there := l.conns[c]; there && c.evictable == nil {
+	if _, there := l.conns[c]; there && c.evictable == nil && c.longPoll == nil {
 		c.evictable = l.evictable.Add(c, c.prefix)
 	}
 }
@@ -194,6 +199,7 @@ type conn struct {
 	inspector requestInspector        // inspects the current request
 	evictable *ratelimit.Entry[*conn] // in listener.evictable; nil while protected by MarkBusy
 	unread    atomic.Bool             // the peer may be sending data that will not be read
+	longPoll  LongPollBudget          // if set, the connection counts toward it instead of the listener's limits
 	backlog   backlogEntry
 	once      sync.Once
 }

@@ -15,15 +15,21 @@ func (s *Server) withClientLimit(next HandlerFunc) HandlerFunc {
 		if !c.proxied {
 			return next(x)
 		}
-		address := ratelimit.AddressOf(x.ClientIP())
-		if !c.listener.addresses.Take(address) {
+		x.clientSlot = ratelimit.AddressOf(x.ClientIP())
+		if !c.listener.addresses.Take(x.clientSlot) {
 			p := ProblemOf(errTooManyConcurrentRequests.With(s.cfg.MaxConnsPerIP))
 			p.Limit = s.cfg.MaxConnsPerIP
 			return p
 		}
-		defer c.listener.addresses.Release(address)
+		defer x.releaseClientSlot()
 		return next(x)
 	}
+}
+
+// releaseClientSlot stops counting the request in withClientLimit. It is idempotent.
+func (x *Exchange) releaseClientSlot() {
+	x.Ctx.Conn().(*conn).listener.addresses.Release(x.clientSlot)
+	x.clientSlot = netip.Prefix{}
 }
 
 // ClientIP returns the client's IP address, or the zero Addr if a trusted proxy did not report it.

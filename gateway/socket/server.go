@@ -22,9 +22,10 @@ import (
 // Server accepts client connections and runs their sessions on gnet event loops.
 type Server struct {
 	gnet.BuiltinEventEngine
-	cfg     Config
-	metrics *metrics
-	open    atomic.Int64 // number of open connections
+	cfg       Config
+	metrics   *metrics
+	open      atomic.Int64 // number of open connections
+	longPolls atomic.Int64 // the part of open that AcquireLongPoll has added
 
 	addresses            *ratelimit.Addresses
 	unauthenticated      atomic.Int64 // number of unauthenticated connections
@@ -133,6 +134,23 @@ func (s *Server) HTTP() net.Listener { return s.httpListener }
 
 // Connections returns the number of open connections.
 func (s *Server) Connections() int { return int(s.open.Load()) }
+
+// AcquireLongPoll counts an HTTP long poll toward MaxConnections, or returns false if there is no room. Long
+// polls can use only half of the limit, so that they cannot lock out other clients.
+func (s *Server) AcquireLongPoll() bool {
+	limit := int64(s.cfg.MaxConnections)
+	if open, polls := s.open.Add(1), s.longPolls.Add(1); open > limit || polls > limit/2 {
+		s.ReleaseLongPoll()
+		return false
+	}
+	return true
+}
+
+// ReleaseLongPoll undoes a successful AcquireLongPoll.
+func (s *Server) ReleaseLongPoll() {
+	s.open.Add(-1)
+	s.longPolls.Add(-1)
+}
 
 // Stop closes all connections without draining, and makes Run return.
 func (s *Server) Stop() {

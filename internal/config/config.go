@@ -75,9 +75,10 @@ type Config struct {
 	// Search enables the message search index in <data_dir>/index. Without it, search covers only the
 	// latest messages in each conversation. Default true.
 	Search bool `toml:"search"`
-	// MaxConnections limits the total number of WebSocket and raw TCP connections. The server does not
-	// start unless the open file limit (RLIMIT_NOFILE) covers these connections, http.max_conns, the store
-	// and the internal listener. Default 10,000, capped at one per 64 KiB of memory.
+	// MaxConnections limits the total number of WebSocket and raw TCP connections and of bots' long polls,
+	// which can use half of it. The server does not start unless the open file limit (RLIMIT_NOFILE) covers
+	// these connections, http.max_conns, the store and the internal listener.
+	// Default 10,000, capped at one per 64 KiB of memory.
 	MaxConnections int `toml:"max_connections"`
 	// MaxConnectionsPerAddress limits connections from one IPv4 address or IPv6 /64 network, except
 	// loopback. Connections through a proxy count against the proxy's address unless it is in

@@ -1,7 +1,10 @@
 package outbound
 
 import (
+	"context"
+	"errors"
 	"fmt"
+	"net"
 	"net/netip"
 	"slices"
 	"syscall"
@@ -56,6 +59,18 @@ func isPublic(a netip.Addr) bool {
 		return !slices.ContainsFunc(reserved4, in)
 	}
 	return a.Zone() == "" && global.Contains(a) && !slices.ContainsFunc(reserved6, in)
+}
+
+// CheckHost resolves a host name or IP address, and returns an error unless all its addresses are public. It
+// gives early feedback on a URL. Transports check again when they dial, because DNS records can change.
+func CheckHost(ctx context.Context, host string) error {
+	ctx, cancel := context.WithTimeout(ctx, connectTimeout)
+	defer cancel()
+	addresses, err := net.DefaultResolver.LookupNetIP(ctx, "ip", host)
+	if err != nil || slices.ContainsFunc(addresses, func(a netip.Addr) bool { return !isPublic(a.Unmap()) }) {
+		return errors.New("the host does not resolve to a public IP address") // One error, so that internal names stay secret.
+	}
+	return nil
 }
 
 // A notPublicError reports that a host name resolved to a non-public IP address.

@@ -1,0 +1,99 @@
+package botupdates
+
+import (
+	"cmp"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/user"
+)
+
+const (
+	// MaxBatch is the most updates that Read returns, and Telegram's limit for getUpdates.
+	MaxBatch = 100
+	// ReadWindow limits the updates that Read examines while it skips chats, to half of the lowest step_reads.
+	ReadWindow = 1000
+)
+
+// ChatOf returns the key within which a webhook receives updates in order. Inline and payment queries use
+// their sender, because they would expire behind a chat's backlog.
+func ChatOf(u *pb.BotUpdate) uint64 {
+	switch u.Kind {
+	case pb.BotUpdate_INLINE_QUERY, pb.BotUpdate_SHIPPING_QUERY, pb.BotUpdate_PRE_CHECKOUT_QUERY:
+		return u.User
+	}
+	return cmp.Or(u.ConversationId, u.User)
+}
+
+func poll(tx *entity.Tx, req *pb.PollBotUpdatesRequest) (*pb.PollBotUpdatesResponse, error) {
+	if _, err := user.RequireBot(tx); err != nil {
+		return nil, err
+	}
+	if webhooks.Has(tx) {
+		return nil, ErrWebhookActive
+	}
+	q := queues.Edit(tx)
+	confirmed := removeWhile(tx, q, func(u *pb.BotUpdate) bool {
+		if req.Offset < 0 {
+			return int64(q.Pending)+req.Offset > 0
+		}
+		// An offset beyond the queue comes from another server or predates a restore, so it confirms nothing.
+		return u.Id < uint64(req.Offset) && uint64(req.Offset) <= q.LastId+1
+	})
+	for _, u := range confirmed {
+		signalConfirmed(tx, u)
+	}
+	if changed := setAllowed(q, req.Allowed); changed || len(confirmed) > 0 {
+		queues.Put(tx, q)
+	}
+	tx.SignalAnonymous(nil, &pb.BotPollStarted{PollId: req.PollId})
+	return &pb.PollBotUpdatesResponse{Pending: q.Pending, More: len(confirmed) == maxRemoved}, nil
+}
+
+func read(v *entity.View, req *pb.ReadBotUpdatesRequest) (*pb.ReadBotUpdatesResponse, error) {
+	if _, err := user.RequireBot(v); err != nil {
+		return nil, err
+	}
+	resp := &pb.ReadBotUpdatesResponse{Queue: queues.Edit(v)}
+	resp.Webhook, _ = webhooks.Get(v)
+	skip := map[uint64]bool{}
+	for _, chat := range req.SkipChats {
+		skip[chat] = true
+	}
+	examined := 0
+	for _, u := range scan(v, resp.Queue) {
+		if examined++; examined > ReadWindow || len(resp.Updates) == int(min(req.Limit, MaxBatch)) {
+			break
+		}
+		if skip[ChatOf(u)] {
+			continue
+		}
+		resp.Updates = append(resp.Updates, u)
+		if req.OnePerChat {
+			skip[ChatOf(u)] = true
+		}
+	}
+	return resp, nil
+}
+
+func confirm(tx *entity.Tx, req *pb.ConfirmBotUpdatesRequest) (*pb.ConfirmBotUpdatesResponse, error) {
+	for _, id := range req.Ids {
+		key := pb.BotUpdateKey{Update: id}
+		u, ok := updates.Get(tx, key)
+		if !ok {
+			continue
+		}
+		updates.Delete(tx, key)
+		q := queues.Edit(tx)
+		q.Pending--
+		queues.Put(tx, q) // The next Poll or Maintain advances RemovedThrough.
+		signalConfirmed(tx, u)
+	}
+	return &pb.ConfirmBotUpdatesResponse{}, nil
+}
+
+func signalConfirmed(tx *entity.Tx, u *pb.BotUpdate) {
+	if u.Kind == pb.BotUpdate_SUCCESSFUL_PAYMENT {
+		tx.SignalAnonymous(nil, &pb.BotPaymentUpdateConfirmed{Update: u})
+	}
+}

@@ -1,0 +1,112 @@
+package botapi
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/internal/outbound"
+)
+
+const (
+	// webhookTimeout limits one attempt. Bots usually handle an update before they respond.
+	webhookTimeout = 30 * time.Second
+	// maxWebhookReplyBytes limits the method call in a response, so that all deliveries buffer at most 128 MiB.
+	maxWebhookReplyBytes = 256 << 10
+)
+
+// A webhookReply is the body of a webhook's successful response.
+type webhookReply struct {
+	contentType string
+	body        []byte
+}
+
+// deliver makes one attempt to deliver an update, and confirms it on success. ctx aborts only the HTTP request.
+func (r *request) deliver(ctx context.Context, webhook *pb.BotWebhook, u *Update) error {
+	reply, err := r.postUpdate(ctx, webhook, u)
+	if err != nil {
+		if ctx.Err() != nil || errors.Is(err, outbound.ErrPoolBusy) {
+			return err
+		}
+		r.metrics.webhookAttempts.WithLabelValues("failed").Inc()
+		_, recordErr := callAs[*pb.RecordBotWebhookFailureResponse](r.Service, r.bot.caller, &pb.RecordBotWebhookFailureRequest{Reason: err.Error()})
+		return errors.Join(err, recordErr)
+	}
+	r.metrics.webhookAttempts.WithLabelValues("delivered").Inc()
+	if len(reply.body) > 0 && r.reauthenticate() == nil {
+		_ = r.runWebhookReply(reply.contentType, reply.body) // As in Telegram, the bot cannot learn the result.
+	}
+	if err := r.ctx.Err(); err != nil { // Shutdown may have interrupted the reply, so deliver the update again.
+		return err
+	}
+	return r.confirmUpdates(uint64(u.UpdateID))
+}
+
+// postUpdate sends an update without following redirects. getWebhookInfo shows its errors to the bot.
+func (r *request) postUpdate(ctx context.Context, webhook *pb.BotWebhook, u *Update) (webhookReply, error) {
+	ctx, cancel := context.WithTimeout(ctx, webhookTimeout)
+	defer cancel()
+	req, err := newWebhookRequest(ctx, webhook, u)
+	if err != nil {
+		return webhookReply{}, err
+	}
+	// An owner's bots have one share of the pool, so that creating more bots gains no connections.
+	share := entity.UserNumber(r.bot.caller.Tenant, cmp.Or(r.bot.OwnerId, r.bot.caller.User))
+	resp, err := r.webhooks.pool.Transport(uint32(share), r.bot.InsecureUrls).RoundTrip(req)
+	if err != nil {
+		return webhookReply{}, describeTransportError(err)
+	}
+	defer resp.Body.Close()
+	if resp.StatusCode/100 != 2 {
+		return webhookReply{}, webhookStatusError(resp.StatusCode)
+	}
+	body, err := io.ReadAll(io.LimitReader(resp.Body, maxWebhookReplyBytes+1))
+	if err != nil || len(body) > maxWebhookReplyBytes {
+		body = nil // The status has already confirmed the update.
+	}
+	return webhookReply{resp.Header.Get("Content-Type"), body}, nil
+}
+
+func newWebhookRequest(ctx context.Context, webhook *pb.BotWebhook, u *Update) (*http.Request, error) {
+	body, err := json.Marshal(u)
+	if err != nil {
+		return nil, err
+	}
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, webhook.Url, bytes.NewReader(body))
+	if err != nil {
+		return nil, err
+	}
+	req.Header.Set("Content-Type", "application/json")
+	if webhook.SecretToken != "" {
+		req.Header.Set("X-Telegram-Bot-Api-Secret-Token", webhook.SecretToken)
+	}
+	if user := req.URL.User; user != nil {
+		password, _ := user.Password()
+		req.SetBasicAuth(user.Username(), password)
+	}
+	return req, nil
+}
+
+// describeTransportError returns an error that contains no addresses of the server's own network.
+func describeTransportError(err error) error {
+	label, err := outbound.Classify(err)
+	if label == outbound.Timeout || label == outbound.Untrusted || errors.Is(err, outbound.ErrPoolBusy) {
+		return err
+	}
+	return errors.New("the connection to the endpoint failed")
+}
+
+// A webhookStatusError is an unsuccessful HTTP status, with Telegram's message.
+type webhookStatusError int
+
+func (e webhookStatusError) Error() string {
+	return fmt.Sprintf("Wrong response from the webhook: %d %s", int(e), http.StatusText(int(e)))
+}
