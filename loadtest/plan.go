@@ -16,12 +16,12 @@ import (
 type Plan struct {
 	Kind        string        // workload name
 	Users       int           // number of simulated users
-	Members     int           // group or tribe size
+	Members     int           // group or tribe size; bots: bots in one group
 	Online      int           // tribe: online members
 	Posts       int           // tribe: posts, messages and comments to measure (each)
 	Comments    int           // tribe: comments per minute in the busy thread
 	Senders     int           // members who send
-	Connections int           // idle connections
+	Connections int           // idle connections, or long polls
 	InFlight    int           // in-flight messages per sender
 	Size        int           // message or document size in bytes
 	Encrypted   bool          // direct: send random ciphertext, and acknowledge its delivery
@@ -32,8 +32,8 @@ type Plan struct {
 	Stadium     int           // nearby: users crowded into one cell
 	Finds       int           // nearby: queries per location type
 	Moves       int           // nearby: users who move
-	Messages    int           // search: messages to index
-	Chats       int           // search: conversations that hold the messages
+	Messages    int           // search: messages to index; bots: updates per measurement
+	Chats       int           // search, bots: conversations that hold the messages
 	Logs        []string      // search: IRC logs that supply the text
 	Searches    int           // search: queries per query type
 	Pieces      int           // assistant: chunks per long response

@@ -164,6 +164,12 @@ func (s *Server) LiveBytes(ctx context.Context) (live float64, rss uint64, _ err
 	return values[metricHeap] + values[metricStacks], uint64(values[metricRSS]), err
 }
 
+// Metric returns the value of a metric without labels.
+func (s *Server) Metric(ctx context.Context, name string) (float64, error) {
+	values, err := s.metrics(ctx, 0, name)
+	return values[name], err
+}
+
 // metrics returns the named metrics, or an error if any is missing.
 func (s *Server) metrics(ctx context.Context, making time.Duration, names ...string) (map[string]float64, error) {
 	values, err := s.someMetrics(ctx, briefMetrics, making, names...)

@@ -47,6 +47,7 @@ type LoadCmd struct {
 	Search    LoadSearchCmd    `cmd:"" help:"Measure search over 1 million messages, during and after indexing."`
 	Assistant LoadAssistantCmd `cmd:"" help:"Measure many assistant answers streaming concurrently."`
 	Push      LoadPushCmd      `cmd:"" help:"Measure push notifications to offline users."`
+	Bots      LoadBotsCmd      `cmd:"" help:"Measure the cost of bot updates, and many waiting long polls."`
 	Echo      LoadEchoCmd      `cmd:"" help:"Run the direct workload against a plain echo server for a network baseline."`
 
 	Worker     LoadWorkerCmd `cmd:"" hidden:"" help:"Run as a load worker process until standard input closes."`

@@ -1,4 +1,4 @@
-// Package features implements the loads for files, push notifications and assistants, over real
+// Package features implements the loads for files, push notifications, assistants and bots, over real
 // sockets.
 //
 // These operations cost the server far more than a message, so each user is an ordinary client with

@@ -14,8 +14,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
 	"kith/actors/pb"
 	"kith/gateway/client"
 	"kith/loadtest"
@@ -130,29 +128,12 @@ func (l *pushLoad) prepare(ctx context.Context, service string) error {
 				l.people[n].Call(ctx, "Push.Register", &pb.RegisterPushRequest{Address: address}, &pb.RegisterPushResponse{}))
 		}},
 	} {
-		if err := l.each(ctx, stage.name, stage.count, 0, stage.do); err != nil {
+		if err := runStage(ctx, l.plan, stage.name, stage.count, dialers, 0, stage.do); err != nil {
 			return err
 		}
 	}
 	l.disconnect(2 * users)
 	return loadtest.Sleep(ctx, l.plan.Warmup)
-}
-
-// each runs do for 0 through count-1 with limited concurrency, starting one call every pause.
-func (l *pushLoad) each(ctx context.Context, stage string, count int, pause time.Duration, do func(n int) error) error {
-	group, ctx := errgroup.WithContext(ctx)
-	group.SetLimit(dialers)
-	shown, began := l.plan.Progress.Stage(stage, count), time.Now()
-	var err error
-	for n := 0; n < count && err == nil; n++ {
-		group.Go(func() error { return do(n) })
-		shown(n)
-		err = errors.Join(ctx.Err(), loadtest.Sleep(ctx, time.Until(began.Add(pause*time.Duration(n+1)))))
-	}
-	if err = errors.Join(group.Wait(), err); err != nil {
-		return fmt.Errorf("%s: %w", stage, err)
-	}
-	return nil
 }
 
 // perMessage returns the number of recipients per message.
@@ -215,7 +196,7 @@ func (l *pushLoad) measure(ctx context.Context, r *PushRound, first, rounds int)
 	}
 	for range rounds {
 		owed := l.allPushes.Load() + int64(users-first)
-		if err := l.each(ctx, "sending", users/each, time.Second*time.Duration(each)/time.Duration(l.plan.Rate), func(n int) error {
+		if err := runStage(ctx, l.plan, "sending", users/each, dialers, time.Second*time.Duration(each)/time.Duration(l.plan.Rate), func(n int) error {
 			return l.send(ctx, 2*users, l.writesTo[first+n*each])
 		}); err != nil {
 			return err

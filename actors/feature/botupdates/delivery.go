@@ -30,7 +30,7 @@ func poll(tx *entity.Tx, req *pb.PollBotUpdatesRequest) (*pb.PollBotUpdatesRespo
 		return nil, err
 	}
 	if webhooks.Has(tx) {
-		return nil, ErrWebhookActive
+		return nil, errWebhookActive
 	}
 	q := queues.Edit(tx)
 	confirmed := removeWhile(tx, q, func(u *pb.BotUpdate) bool {
