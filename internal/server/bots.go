@@ -1,7 +1,10 @@
 package server
 
 import (
+	"kith/actors/entity"
+	"kith/actors/pb"
 	"kith/gateway/httpapi"
+	"kith/gateway/session"
 	"kith/internal/service/botapi"
 )
 
@@ -11,10 +14,34 @@ func (n *Node) botService() service {
 			n.Bots, err = botapi.New(botapi.Deps{
 				Registry: n.registry, Node: n.Host, Tenants: n.Tenants, Files: n.Files, Pool: n.outbound,
 				Requests: n.requests, Now: monotonicNow, Log: n.Log, Metrics: n.Metrics,
+				LongPolls:     func() httpapi.LongPollBudget { return n.Socket },
+				SendsWebhooks: func() bool { return !n.Config.Rehearsal && n.Host.Leading() != nil },
 			})
 			return err
 		},
-		Mount: func(h *httpapi.Server) error { return n.Bots.Mount(h) },
-		Stop:  infallible(func() { n.Bots.Stop() }), StopAt: stopRequests,
+		Mount:    func(h *httpapi.Server) error { return n.Bots.Mount(h) },
+		Start:    func() error { n.Bots.Start(); return nil },
+		StepDown: func() { n.Bots.StepDown() },
+		Stop:     infallible(func() { n.Bots.Stop() }), StopAt: stopRequests,
 	}
+}
+
+// eventListener passes the host's events and signals to both the sessions and the Bot API.
+type eventListener struct {
+	*session.Hub
+	node *Node
+}
+
+// Published implements host.Listener.
+func (l eventListener) Published(e *entity.Event) {
+	l.Hub.Published(e)
+	if e.Ref.Kind == pb.Kind_USER {
+		l.node.Bots.Published(e)
+	}
+}
+
+// SignalsLost implements cluster.Sessions.
+func (l eventListener) SignalsLost() {
+	l.Hub.SignalsLost()
+	l.node.Bots.SignalsLost()
 }

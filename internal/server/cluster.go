@@ -36,7 +36,7 @@ func Prepare(ctx context.Context, cfg config.Config, log *slog.Logger) error {
 func (n *Node) openCluster() error {
 	n.settingsHash = hashOfSettings(n.Config)
 	n.Host = cluster.New(cluster.Config{
-		Settings: n.Config.ClusterSettings(), Folders: n.Config.ClusterFolders(), DB: n.DB, Version: Version, Sessions: n.hub,
+		Settings: n.Config.ClusterSettings(), Folders: n.Config.ClusterFolders(), DB: n.DB, Version: Version, Sessions: eventListener{n.hub, n},
 		OnLead: n.lead, OnStepDown: n.stepDown, Describe: n.about,
 		OnReconnect: func() {
 			n.fileSync.requested.Add(1)

@@ -9,6 +9,7 @@ import (
 	"kith/internal/backup"
 	"kith/internal/config"
 	"kith/internal/outbound"
+	"kith/internal/service/botapi"
 	"kith/internal/service/files"
 	"kith/internal/service/push"
 	"kith/internal/service/webhooks"
@@ -32,7 +33,7 @@ func MaxConnections(c config.Config) (int, error) {
 // otherDescriptors returns the number of file descriptors to reserve for everything except client sockets.
 // It does not depend on the tenants.
 func otherDescriptors(c config.Config) (n int) {
-	n = outbound.PoolConnections
+	n = outbound.PoolConnections + botapi.MaxWebhookSockets
 	for _, a := range c.Assistants {
 		n += a.Connections()
 	}

@@ -206,7 +206,7 @@ func (n *Node) openHost(clockRight bool) error {
 		return err
 	}
 	return n.Host.Open(host.Config{
-		Registry: registry, Listener: hub, Resolver: n.Erasures, Online: hub.Online, Rooms: hub, Log: n.Log, Tenants: tenants,
+		Registry: registry, Listener: eventListener{hub, n}, Resolver: n.Erasures, Online: hub.Online, Rooms: hub, Log: n.Log, Tenants: tenants,
 		Served: n.Tenants, TenantSettings: settings, Consumers: n.consumers(), Index: n.indexStore(),
 		Clock: n.Config.Clock, TrustClock: clockRight, ClockSpeed: n.Config.ClockSpeed,
 		MaxUnreleasedBytes: config.UnreleasedBytes(config.MemoryOf(os.DirFS("/"))),

@@ -74,6 +74,9 @@ var errorsByReason = map[string]*apiError{
 	"invalid_bot_command":    badRequest("BOT_COMMAND_INVALID"),
 	"recipient_deleted":      forbidden("user is deactivated"),
 
+	// Updates.
+	"bot_webhook_active": errWebhookActive,
+
 	// Text messages and keyboards.
 	"keyboard_too_large":              badRequest("reply markup is too long"),
 	"invalid_callback_data":           badRequest("BUTTON_DATA_INVALID"),

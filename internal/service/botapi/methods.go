@@ -14,6 +14,10 @@ func listMethods() []*method {
 		newMethod("deleteMyCommands", deleteMyCommands),
 
 		// Updates.
+		newMethod("getUpdates", getUpdates),
+		newMethod("setWebhook", setWebhook),
+		newMethod("deleteWebhook", deleteWebhook),
+		newMethod("getWebhookInfo", getWebhookInfo),
 
 		// Text messages and keyboards.
 		newMethod("sendMessage", sendMessage),

@@ -1,6 +1,7 @@
 package botapi
 
 import (
+	"errors"
 	"net/http"
 	"strconv"
 
@@ -8,7 +9,9 @@ import (
 )
 
 type metrics struct {
-	calls *prometheus.CounterVec
+	calls           *prometheus.CounterVec
+	longPolls       prometheus.Gauge
+	webhookAttempts *prometheus.CounterVec
 }
 
 func newMetrics(r prometheus.Registerer) (*metrics, error) {
@@ -16,8 +19,12 @@ func newMetrics(r prometheus.Registerer) (*metrics, error) {
 		calls: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "kith_bot_api_calls_total", Help: "Calls of the Bot API, by method and HTTP status.",
 		}, []string{"method", "status"}),
+		longPolls: prometheus.NewGauge(prometheus.GaugeOpts{Name: "kith_bot_long_polls", Help: "getUpdates requests that are waiting for an update."}),
+		webhookAttempts: prometheus.NewCounterVec(prometheus.CounterOpts{
+			Name: "kith_bot_webhook_attempts_total", Help: "Requests to the webhooks of bots, by result: delivered or failed.",
+		}, []string{"result"}),
 	}
-	return m, r.Register(m.calls)
+	return m, errors.Join(r.Register(m.calls), r.Register(m.longPolls), r.Register(m.webhookAttempts))
 }
 
 // record counts a call of m, which is nil for an unknown method.

@@ -40,6 +40,9 @@ type Deps struct {
 	Now      func() time.Time // the clock for rate limits
 	Log      *slog.Logger
 	Metrics  prometheus.Registerer
+
+	LongPolls     func() httpapi.LongPollBudget // called only while requests are served
+	SendsWebhooks func() bool                   // whether this node currently delivers webhooks; must not block
 }
 
 // Service serves the Bot API and issues bot tokens. It is safe for concurrent use.
@@ -50,6 +53,9 @@ type Service struct {
 	limits  limits
 	tokens  *ratelimit.Cache[tokenKey, tokenState]
 	spooled spoolBudget
+
+	polls    longPolls
+	webhooks *webhookDispatcher
 
 	ctx  context.Context // canceled by Stop
 	stop context.CancelCauseFunc
@@ -64,6 +70,7 @@ func New(deps Deps) (*Service, error) {
 	s := &Service{Deps: deps, methods: methodsByName(), metrics: m, limits: newLimits()}
 	s.tokens = ratelimit.NewCache[tokenKey, tokenState](maxKnownTokens)
 	s.ctx, s.stop = context.WithCancelCause(context.Background())
+	s.webhooks = newWebhookDispatcher(s)
 	return s, nil
 }
 
@@ -77,5 +84,11 @@ func (s *Service) Mount(h *httpapi.Server) error {
 	))
 }
 
-// Stop ends the requests that are waiting.
-func (s *Service) Stop() { s.stop(entity.ErrServerStopping) }
+// Start allows webhook deliveries to begin.
+func (s *Service) Start() { s.webhooks.group.MarkReady() }
+
+// Stop ends waiting requests and webhook deliveries.
+func (s *Service) Stop() {
+	s.stop(entity.ErrServerStopping)
+	s.webhooks.stop()
+}
