@@ -6314,6 +6314,8 @@ export interface DialogInfo {
   slow_mode_seconds?: number;
   /** Whether messages are end-to-end encrypted. */
   encrypted?: boolean;
+  /** The number of bots in a direct conversation or group. If there are any, call Bots.Menu. */
+  bots?: number;
 }
 
 /** DialogState is the state of a conversation for one member. */
