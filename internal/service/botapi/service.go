@@ -40,6 +40,9 @@ type Deps struct {
 	Now      func() time.Time // the clock for rate limits
 	Log      *slog.Logger
 	Metrics  prometheus.Registerer
+
+	LongPolls     func() httpapi.LongPollBudget // called only while requests are served
+	SendsWebhooks func() bool                   // whether this node currently delivers webhooks; must not block
 }
 
 // Service serves the Bot API and issues bot tokens. It is safe for concurrent use.
@@ -51,6 +54,9 @@ type Service struct {
 	tokens  *ratelimit.Cache[tokenKey, tokenState]
 	spooled spoolBudget
 	probes  chan struct{} // a semaphore of size maxProbes
+
+	polls    longPolls
+	webhooks *webhookDispatcher
 
 	ctx  context.Context // canceled by Stop
 	stop context.CancelCauseFunc
@@ -66,6 +72,7 @@ func New(deps Deps) (*Service, error) {
 	s.probes = make(chan struct{}, maxProbes)
 	s.tokens = ratelimit.NewCache[tokenKey, tokenState](maxKnownTokens)
 	s.ctx, s.stop = context.WithCancelCause(context.Background())
+	s.webhooks = newWebhookDispatcher(s)
 	return s, nil
 }
 
@@ -80,5 +87,11 @@ func (s *Service) Mount(h *httpapi.Server) error {
 	))
 }
 
-// Stop ends the requests that are waiting.
-func (s *Service) Stop() { s.stop(entity.ErrServerStopping) }
+// Start allows webhook deliveries to begin.
+func (s *Service) Start() { s.webhooks.group.MarkReady() }
+
+// Stop ends waiting requests and webhook deliveries.
+func (s *Service) Stop() {
+	s.stop(entity.ErrServerStopping)
+	s.webhooks.stop()
+}
