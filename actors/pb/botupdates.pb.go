@@ -103,7 +103,7 @@ func (x BotUpdate_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use BotUpdate_Kind.Descriptor instead.
 func (BotUpdate_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_botupdates_botupdates_proto_rawDescGZIP(), []int{2, 0}
+	return file_actors_feature_botupdates_botupdates_proto_rawDescGZIP(), []int{21, 0}
 }
 
 // A Status is the bot's membership in a chat.
@@ -156,7 +156,52 @@ func (x BotUpdate_Status) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use BotUpdate_Status.Descriptor instead.
 func (BotUpdate_Status) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_botupdates_botupdates_proto_rawDescGZIP(), []int{2, 1}
+	return file_actors_feature_botupdates_botupdates_proto_rawDescGZIP(), []int{21, 1}
+}
+
+// BotUpdateTypes is the Bot API's `allowed_updates`. An empty list allows all types.
+type BotUpdateTypes struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Names         []string               `protobuf:"bytes,1,rep,name=names,proto3" json:"names,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BotUpdateTypes) Reset() {
+	*x = BotUpdateTypes{}
+	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[0]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BotUpdateTypes) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BotUpdateTypes) ProtoMessage() {}
+
+func (x *BotUpdateTypes) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[0]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BotUpdateTypes.ProtoReflect.Descriptor instead.
+func (*BotUpdateTypes) Descriptor() ([]byte, []int) {
+	return file_actors_feature_botupdates_botupdates_proto_rawDescGZIP(), []int{0}
+}
+
+func (x *BotUpdateTypes) GetNames() []string {
+	if x != nil {
+		return x.Names
+	}
+	return nil
 }
 
 type EnqueueBotUpdatesRequest struct {
@@ -168,7 +213,7 @@ type EnqueueBotUpdatesRequest struct {
 
 func (x *EnqueueBotUpdatesRequest) Reset() {
 	*x = EnqueueBotUpdatesRequest{}
-	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[0]
+	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -180,7 +225,7 @@ func (x *EnqueueBotUpdatesRequest) String() string {
 func (*EnqueueBotUpdatesRequest) ProtoMessage() {}
 
 func (x *EnqueueBotUpdatesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[0]
+	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -193,7 +238,7 @@ func (x *EnqueueBotUpdatesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnqueueBotUpdatesRequest.ProtoReflect.Descriptor instead.
 func (*EnqueueBotUpdatesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_botupdates_botupdates_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_botupdates_botupdates_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *EnqueueBotUpdatesRequest) GetUpdates() []*BotUpdate {
@@ -211,7 +256,7 @@ type EnqueueBotUpdatesResponse struct {
 
 func (x *EnqueueBotUpdatesResponse) Reset() {
 	*x = EnqueueBotUpdatesResponse{}
-	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[1]
+	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -223,7 +268,7 @@ func (x *EnqueueBotUpdatesResponse) String() string {
 func (*EnqueueBotUpdatesResponse) ProtoMessage() {}
 
 func (x *EnqueueBotUpdatesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[1]
+	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -236,13 +281,903 @@ func (x *EnqueueBotUpdatesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnqueueBotUpdatesResponse.ProtoReflect.Descriptor instead.
 func (*EnqueueBotUpdatesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_botupdates_botupdates_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_botupdates_botupdates_proto_rawDescGZIP(), []int{2}
+}
+
+type PollBotUpdatesRequest struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	PollId uint64                 `protobuf:"varint,1,opt,name=poll_id,json=pollId,proto3" json:"poll_id,omitempty"` // A random number that identifies the getUpdates request.
+	// A positive offset confirms the updates with lower IDs. An offset of -N confirms all but the last N.
+	Offset        int64           `protobuf:"varint,2,opt,name=offset,proto3" json:"offset,omitempty"`
+	Allowed       *BotUpdateTypes `protobuf:"bytes,3,opt,name=allowed,proto3" json:"allowed,omitempty"` // If absent, the setting does not change.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PollBotUpdatesRequest) Reset() {
+	*x = PollBotUpdatesRequest{}
+	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PollBotUpdatesRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PollBotUpdatesRequest) ProtoMessage() {}
+
+func (x *PollBotUpdatesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PollBotUpdatesRequest.ProtoReflect.Descriptor instead.
+func (*PollBotUpdatesRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_botupdates_botupdates_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *PollBotUpdatesRequest) GetPollId() uint64 {
+	if x != nil {
+		return x.PollId
+	}
+	return 0
+}
+
+func (x *PollBotUpdatesRequest) GetOffset() int64 {
+	if x != nil {
+		return x.Offset
+	}
+	return 0
+}
+
+func (x *PollBotUpdatesRequest) GetAllowed() *BotUpdateTypes {
+	if x != nil {
+		return x.Allowed
+	}
+	return nil
+}
+
+type PollBotUpdatesResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Pending       uint32                 `protobuf:"varint,1,opt,name=pending,proto3" json:"pending,omitempty"` // The number of updates in the queue.
+	More          bool                   `protobuf:"varint,2,opt,name=more,proto3" json:"more,omitempty"`       // The offset covers more than one batch, so the call must be repeated.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PollBotUpdatesResponse) Reset() {
+	*x = PollBotUpdatesResponse{}
+	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PollBotUpdatesResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PollBotUpdatesResponse) ProtoMessage() {}
+
+func (x *PollBotUpdatesResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PollBotUpdatesResponse.ProtoReflect.Descriptor instead.
+func (*PollBotUpdatesResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_botupdates_botupdates_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *PollBotUpdatesResponse) GetPending() uint32 {
+	if x != nil {
+		return x.Pending
+	}
+	return 0
+}
+
+func (x *PollBotUpdatesResponse) GetMore() bool {
+	if x != nil {
+		return x.More
+	}
+	return false
+}
+
+type ReadBotUpdatesRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Limit         uint32                 `protobuf:"varint,1,opt,name=limit,proto3" json:"limit,omitempty"`                                 // From 0 to 100.
+	OnePerChat    bool                   `protobuf:"varint,2,opt,name=one_per_chat,json=onePerChat,proto3" json:"one_per_chat,omitempty"`   // Return only the oldest update of each chat.
+	SkipChats     []uint64               `protobuf:"varint,3,rep,packed,name=skip_chats,json=skipChats,proto3" json:"skip_chats,omitempty"` // Omit the updates of these chats.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReadBotUpdatesRequest) Reset() {
+	*x = ReadBotUpdatesRequest{}
+	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReadBotUpdatesRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReadBotUpdatesRequest) ProtoMessage() {}
+
+func (x *ReadBotUpdatesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReadBotUpdatesRequest.ProtoReflect.Descriptor instead.
+func (*ReadBotUpdatesRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_botupdates_botupdates_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *ReadBotUpdatesRequest) GetLimit() uint32 {
+	if x != nil {
+		return x.Limit
+	}
+	return 0
+}
+
+func (x *ReadBotUpdatesRequest) GetOnePerChat() bool {
+	if x != nil {
+		return x.OnePerChat
+	}
+	return false
+}
+
+func (x *ReadBotUpdatesRequest) GetSkipChats() []uint64 {
+	if x != nil {
+		return x.SkipChats
+	}
+	return nil
+}
+
+type ReadBotUpdatesResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Updates       []*BotUpdate           `protobuf:"bytes,1,rep,name=updates,proto3" json:"updates,omitempty"`
+	Queue         *BotQueue              `protobuf:"bytes,2,opt,name=queue,proto3" json:"queue,omitempty"`
+	Webhook       *BotWebhook            `protobuf:"bytes,3,opt,name=webhook,proto3" json:"webhook,omitempty"` // Absent if the bot has none.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReadBotUpdatesResponse) Reset() {
+	*x = ReadBotUpdatesResponse{}
+	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReadBotUpdatesResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReadBotUpdatesResponse) ProtoMessage() {}
+
+func (x *ReadBotUpdatesResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReadBotUpdatesResponse.ProtoReflect.Descriptor instead.
+func (*ReadBotUpdatesResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_botupdates_botupdates_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *ReadBotUpdatesResponse) GetUpdates() []*BotUpdate {
+	if x != nil {
+		return x.Updates
+	}
+	return nil
+}
+
+func (x *ReadBotUpdatesResponse) GetQueue() *BotQueue {
+	if x != nil {
+		return x.Queue
+	}
+	return nil
+}
+
+func (x *ReadBotUpdatesResponse) GetWebhook() *BotWebhook {
+	if x != nil {
+		return x.Webhook
+	}
+	return nil
+}
+
+type ConfirmBotUpdatesRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Ids           []uint64               `protobuf:"varint,1,rep,packed,name=ids,proto3" json:"ids,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ConfirmBotUpdatesRequest) Reset() {
+	*x = ConfirmBotUpdatesRequest{}
+	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ConfirmBotUpdatesRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ConfirmBotUpdatesRequest) ProtoMessage() {}
+
+func (x *ConfirmBotUpdatesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ConfirmBotUpdatesRequest.ProtoReflect.Descriptor instead.
+func (*ConfirmBotUpdatesRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_botupdates_botupdates_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *ConfirmBotUpdatesRequest) GetIds() []uint64 {
+	if x != nil {
+		return x.Ids
+	}
+	return nil
+}
+
+type ConfirmBotUpdatesResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ConfirmBotUpdatesResponse) Reset() {
+	*x = ConfirmBotUpdatesResponse{}
+	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ConfirmBotUpdatesResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ConfirmBotUpdatesResponse) ProtoMessage() {}
+
+func (x *ConfirmBotUpdatesResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ConfirmBotUpdatesResponse.ProtoReflect.Descriptor instead.
+func (*ConfirmBotUpdatesResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_botupdates_botupdates_proto_rawDescGZIP(), []int{8}
+}
+
+type SetBotWebhookRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Webhook       *BotWebhook            `protobuf:"bytes,1,opt,name=webhook,proto3" json:"webhook,omitempty"` // If absent, the webhook is deleted.
+	Allowed       *BotUpdateTypes        `protobuf:"bytes,2,opt,name=allowed,proto3" json:"allowed,omitempty"` // If absent, the setting does not change.
+	DropPending   bool                   `protobuf:"varint,3,opt,name=drop_pending,json=dropPending,proto3" json:"drop_pending,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetBotWebhookRequest) Reset() {
+	*x = SetBotWebhookRequest{}
+	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetBotWebhookRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetBotWebhookRequest) ProtoMessage() {}
+
+func (x *SetBotWebhookRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetBotWebhookRequest.ProtoReflect.Descriptor instead.
+func (*SetBotWebhookRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_botupdates_botupdates_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *SetBotWebhookRequest) GetWebhook() *BotWebhook {
+	if x != nil {
+		return x.Webhook
+	}
+	return nil
+}
+
+func (x *SetBotWebhookRequest) GetAllowed() *BotUpdateTypes {
+	if x != nil {
+		return x.Allowed
+	}
+	return nil
+}
+
+func (x *SetBotWebhookRequest) GetDropPending() bool {
+	if x != nil {
+		return x.DropPending
+	}
+	return false
+}
+
+type SetBotWebhookResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetBotWebhookResponse) Reset() {
+	*x = SetBotWebhookResponse{}
+	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetBotWebhookResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetBotWebhookResponse) ProtoMessage() {}
+
+func (x *SetBotWebhookResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetBotWebhookResponse.ProtoReflect.Descriptor instead.
+func (*SetBotWebhookResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_botupdates_botupdates_proto_rawDescGZIP(), []int{10}
+}
+
+type RecordBotWebhookFailureRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Reason        string                 `protobuf:"bytes,1,opt,name=reason,proto3" json:"reason,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RecordBotWebhookFailureRequest) Reset() {
+	*x = RecordBotWebhookFailureRequest{}
+	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RecordBotWebhookFailureRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RecordBotWebhookFailureRequest) ProtoMessage() {}
+
+func (x *RecordBotWebhookFailureRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RecordBotWebhookFailureRequest.ProtoReflect.Descriptor instead.
+func (*RecordBotWebhookFailureRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_botupdates_botupdates_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *RecordBotWebhookFailureRequest) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+type RecordBotWebhookFailureResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RecordBotWebhookFailureResponse) Reset() {
+	*x = RecordBotWebhookFailureResponse{}
+	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RecordBotWebhookFailureResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RecordBotWebhookFailureResponse) ProtoMessage() {}
+
+func (x *RecordBotWebhookFailureResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RecordBotWebhookFailureResponse.ProtoReflect.Descriptor instead.
+func (*RecordBotWebhookFailureResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_botupdates_botupdates_proto_rawDescGZIP(), []int{12}
+}
+
+type MaintainBotQueueRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MaintainBotQueueRequest) Reset() {
+	*x = MaintainBotQueueRequest{}
+	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MaintainBotQueueRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MaintainBotQueueRequest) ProtoMessage() {}
+
+func (x *MaintainBotQueueRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MaintainBotQueueRequest.ProtoReflect.Descriptor instead.
+func (*MaintainBotQueueRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_botupdates_botupdates_proto_rawDescGZIP(), []int{13}
+}
+
+type MaintainBotQueueResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MaintainBotQueueResponse) Reset() {
+	*x = MaintainBotQueueResponse{}
+	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MaintainBotQueueResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MaintainBotQueueResponse) ProtoMessage() {}
+
+func (x *MaintainBotQueueResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MaintainBotQueueResponse.ProtoReflect.Descriptor instead.
+func (*MaintainBotQueueResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_botupdates_botupdates_proto_rawDescGZIP(), []int{14}
+}
+
+// BotUpdatesPending tells the servers that a bot has updates to deliver. Clients never receive it.
+type BotUpdatesPending struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Webhook       bool                   `protobuf:"varint,1,opt,name=webhook,proto3" json:"webhook,omitempty"` // Whether the bot has a webhook.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BotUpdatesPending) Reset() {
+	*x = BotUpdatesPending{}
+	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BotUpdatesPending) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BotUpdatesPending) ProtoMessage() {}
+
+func (x *BotUpdatesPending) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BotUpdatesPending.ProtoReflect.Descriptor instead.
+func (*BotUpdatesPending) Descriptor() ([]byte, []int) {
+	return file_actors_feature_botupdates_botupdates_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *BotUpdatesPending) GetWebhook() bool {
+	if x != nil {
+		return x.Webhook
+	}
+	return false
+}
+
+// BotPollStarted tells the servers to end a bot's earlier getUpdates requests. Clients never receive it.
+type BotPollStarted struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	PollId        uint64                 `protobuf:"varint,1,opt,name=poll_id,json=pollId,proto3" json:"poll_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BotPollStarted) Reset() {
+	*x = BotPollStarted{}
+	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BotPollStarted) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BotPollStarted) ProtoMessage() {}
+
+func (x *BotPollStarted) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BotPollStarted.ProtoReflect.Descriptor instead.
+func (*BotPollStarted) Descriptor() ([]byte, []int) {
+	return file_actors_feature_botupdates_botupdates_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *BotPollStarted) GetPollId() uint64 {
+	if x != nil {
+		return x.PollId
+	}
+	return 0
+}
+
+// BotWebhookChanged tells the servers that a bot has set or deleted its webhook. Clients never receive it.
+type BotWebhookChanged struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BotWebhookChanged) Reset() {
+	*x = BotWebhookChanged{}
+	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BotWebhookChanged) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BotWebhookChanged) ProtoMessage() {}
+
+func (x *BotWebhookChanged) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BotWebhookChanged.ProtoReflect.Descriptor instead.
+func (*BotWebhookChanged) Descriptor() ([]byte, []int) {
+	return file_actors_feature_botupdates_botupdates_proto_rawDescGZIP(), []int{17}
+}
+
+// BotPaymentUpdateConfirmed tells other features that a bot has confirmed a SUCCESSFUL_PAYMENT update.
+// Clients never receive it.
+type BotPaymentUpdateConfirmed struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Update        *BotUpdate             `protobuf:"bytes,1,opt,name=update,proto3" json:"update,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BotPaymentUpdateConfirmed) Reset() {
+	*x = BotPaymentUpdateConfirmed{}
+	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BotPaymentUpdateConfirmed) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BotPaymentUpdateConfirmed) ProtoMessage() {}
+
+func (x *BotPaymentUpdateConfirmed) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BotPaymentUpdateConfirmed.ProtoReflect.Descriptor instead.
+func (*BotPaymentUpdateConfirmed) Descriptor() ([]byte, []int) {
+	return file_actors_feature_botupdates_botupdates_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *BotPaymentUpdateConfirmed) GetUpdate() *BotUpdate {
+	if x != nil {
+		return x.Update
+	}
+	return nil
+}
+
+// BotQueue is the state of a bot's update queue.
+type BotQueue struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	LastId uint64                 `protobuf:"varint,1,opt,name=last_id,json=lastId,proto3" json:"last_id,omitempty"` // The ID of the latest update.
+	// All updates up to this ID have been removed. Scans start after it, to skip the store's tombstones.
+	RemovedThrough uint64   `protobuf:"varint,2,opt,name=removed_through,json=removedThrough,proto3" json:"removed_through,omitempty"`
+	Pending        uint32   `protobuf:"varint,3,opt,name=pending,proto3" json:"pending,omitempty"`                   // The number of BotUpdate rows.
+	Allowed        []string `protobuf:"bytes,4,rep,name=allowed,proto3" json:"allowed,omitempty"`                    // See BotUpdateTypes.
+	TimerSet       bool     `protobuf:"varint,5,opt,name=timer_set,json=timerSet,proto3" json:"timer_set,omitempty"` // Whether Maintain is scheduled.
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *BotQueue) Reset() {
+	*x = BotQueue{}
+	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[19]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BotQueue) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BotQueue) ProtoMessage() {}
+
+func (x *BotQueue) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[19]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BotQueue.ProtoReflect.Descriptor instead.
+func (*BotQueue) Descriptor() ([]byte, []int) {
+	return file_actors_feature_botupdates_botupdates_proto_rawDescGZIP(), []int{19}
+}
+
+func (x *BotQueue) GetLastId() uint64 {
+	if x != nil {
+		return x.LastId
+	}
+	return 0
+}
+
+func (x *BotQueue) GetRemovedThrough() uint64 {
+	if x != nil {
+		return x.RemovedThrough
+	}
+	return 0
+}
+
+func (x *BotQueue) GetPending() uint32 {
+	if x != nil {
+		return x.Pending
+	}
+	return 0
+}
+
+func (x *BotQueue) GetAllowed() []string {
+	if x != nil {
+		return x.Allowed
+	}
+	return nil
+}
+
+func (x *BotQueue) GetTimerSet() bool {
+	if x != nil {
+		return x.TimerSet
+	}
+	return false
+}
+
+// BotWebhook is the endpoint that receives a bot's updates.
+type BotWebhook struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Url            string                 `protobuf:"bytes,1,opt,name=url,proto3" json:"url,omitempty"`
+	SecretToken    string                 `protobuf:"bytes,2,opt,name=secret_token,json=secretToken,proto3" json:"secret_token,omitempty"`
+	MaxConnections uint32                 `protobuf:"varint,3,opt,name=max_connections,json=maxConnections,proto3" json:"max_connections,omitempty"`
+	LastErrorAt    int64                  `protobuf:"varint,4,opt,name=last_error_at,json=lastErrorAt,proto3" json:"last_error_at,omitempty"` // Unix milliseconds, or 0.
+	LastError      string                 `protobuf:"bytes,5,opt,name=last_error,json=lastError,proto3" json:"last_error,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *BotWebhook) Reset() {
+	*x = BotWebhook{}
+	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BotWebhook) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BotWebhook) ProtoMessage() {}
+
+func (x *BotWebhook) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BotWebhook.ProtoReflect.Descriptor instead.
+func (*BotWebhook) Descriptor() ([]byte, []int) {
+	return file_actors_feature_botupdates_botupdates_proto_rawDescGZIP(), []int{20}
+}
+
+func (x *BotWebhook) GetUrl() string {
+	if x != nil {
+		return x.Url
+	}
+	return ""
+}
+
+func (x *BotWebhook) GetSecretToken() string {
+	if x != nil {
+		return x.SecretToken
+	}
+	return ""
+}
+
+func (x *BotWebhook) GetMaxConnections() uint32 {
+	if x != nil {
+		return x.MaxConnections
+	}
+	return 0
+}
+
+func (x *BotWebhook) GetLastErrorAt() int64 {
+	if x != nil {
+		return x.LastErrorAt
+	}
+	return 0
+}
+
+func (x *BotWebhook) GetLastError() string {
+	if x != nil {
+		return x.LastError
+	}
+	return ""
 }
 
 // A BotUpdate is an entry in a bot's queue. It holds only references, which are resolved at delivery, so
 // the bot never receives anything that has been deleted in the meantime.
 type BotUpdate struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
+	Id             uint64                 `protobuf:"varint,53,opt,name=id,proto3" json:"id,omitempty"` // The update ID. Enqueue sets it.
 	Kind           BotUpdate_Kind         `protobuf:"varint,1,opt,name=kind,proto3,enum=kith.v1.BotUpdate_Kind" json:"kind,omitempty"`
 	At             int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds. Enqueue sets it.
 	ConversationId uint64                 `protobuf:"varint,3,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -261,7 +1196,7 @@ type BotUpdate struct {
 
 func (x *BotUpdate) Reset() {
 	*x = BotUpdate{}
-	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[2]
+	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -273,7 +1208,7 @@ func (x *BotUpdate) String() string {
 func (*BotUpdate) ProtoMessage() {}
 
 func (x *BotUpdate) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[2]
+	mi := &file_actors_feature_botupdates_botupdates_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -286,7 +1221,14 @@ func (x *BotUpdate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BotUpdate.ProtoReflect.Descriptor instead.
 func (*BotUpdate) Descriptor() ([]byte, []int) {
-	return file_actors_feature_botupdates_botupdates_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_botupdates_botupdates_proto_rawDescGZIP(), []int{21}
+}
+
+func (x *BotUpdate) GetId() uint64 {
+	if x != nil {
+		return x.Id
+	}
+	return 0
 }
 
 func (x *BotUpdate) GetKind() BotUpdate_Kind {
@@ -377,11 +1319,65 @@ var File_actors_feature_botupdates_botupdates_proto protoreflect.FileDescriptor
 
 const file_actors_feature_botupdates_botupdates_proto_rawDesc = "" +
 	"\n" +
-	"*actors/feature/botupdates/botupdates.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"H\n" +
+	"*actors/feature/botupdates/botupdates.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"&\n" +
+	"\x0eBotUpdateTypes\x12\x14\n" +
+	"\x05names\x18\x01 \x03(\tR\x05names\"H\n" +
 	"\x18EnqueueBotUpdatesRequest\x12,\n" +
 	"\aupdates\x18\x01 \x03(\v2\x12.kith.v1.BotUpdateR\aupdates\"\x1b\n" +
-	"\x19EnqueueBotUpdatesResponse\"\xc8\x06\n" +
-	"\tBotUpdate\x12+\n" +
+	"\x19EnqueueBotUpdatesResponse\"{\n" +
+	"\x15PollBotUpdatesRequest\x12\x17\n" +
+	"\apoll_id\x18\x01 \x01(\x04R\x06pollId\x12\x16\n" +
+	"\x06offset\x18\x02 \x01(\x03R\x06offset\x121\n" +
+	"\aallowed\x18\x03 \x01(\v2\x17.kith.v1.BotUpdateTypesR\aallowed\"F\n" +
+	"\x16PollBotUpdatesResponse\x12\x18\n" +
+	"\apending\x18\x01 \x01(\rR\apending\x12\x12\n" +
+	"\x04more\x18\x02 \x01(\bR\x04more\"n\n" +
+	"\x15ReadBotUpdatesRequest\x12\x14\n" +
+	"\x05limit\x18\x01 \x01(\rR\x05limit\x12 \n" +
+	"\fone_per_chat\x18\x02 \x01(\bR\n" +
+	"onePerChat\x12\x1d\n" +
+	"\n" +
+	"skip_chats\x18\x03 \x03(\x04R\tskipChats\"\x9e\x01\n" +
+	"\x16ReadBotUpdatesResponse\x12,\n" +
+	"\aupdates\x18\x01 \x03(\v2\x12.kith.v1.BotUpdateR\aupdates\x12'\n" +
+	"\x05queue\x18\x02 \x01(\v2\x11.kith.v1.BotQueueR\x05queue\x12-\n" +
+	"\awebhook\x18\x03 \x01(\v2\x13.kith.v1.BotWebhookR\awebhook\",\n" +
+	"\x18ConfirmBotUpdatesRequest\x12\x10\n" +
+	"\x03ids\x18\x01 \x03(\x04R\x03ids\"\x1b\n" +
+	"\x19ConfirmBotUpdatesResponse\"\x9b\x01\n" +
+	"\x14SetBotWebhookRequest\x12-\n" +
+	"\awebhook\x18\x01 \x01(\v2\x13.kith.v1.BotWebhookR\awebhook\x121\n" +
+	"\aallowed\x18\x02 \x01(\v2\x17.kith.v1.BotUpdateTypesR\aallowed\x12!\n" +
+	"\fdrop_pending\x18\x03 \x01(\bR\vdropPending\"\x17\n" +
+	"\x15SetBotWebhookResponse\"8\n" +
+	"\x1eRecordBotWebhookFailureRequest\x12\x16\n" +
+	"\x06reason\x18\x01 \x01(\tR\x06reason\"!\n" +
+	"\x1fRecordBotWebhookFailureResponse\"\x19\n" +
+	"\x17MaintainBotQueueRequest\"\x1a\n" +
+	"\x18MaintainBotQueueResponse\":\n" +
+	"\x11BotUpdatesPending\x12\x18\n" +
+	"\awebhook\x18\x01 \x01(\bR\awebhook:\v\x92\xb5\x18\a\b\x98\t\x10\x03\x18\x01\"6\n" +
+	"\x0eBotPollStarted\x12\x17\n" +
+	"\apoll_id\x18\x01 \x01(\x04R\x06pollId:\v\x92\xb5\x18\a\b\x99\t\x10\x03\x18\x01\" \n" +
+	"\x11BotWebhookChanged:\v\x92\xb5\x18\a\b\x9a\t\x10\x03\x18\x01\"T\n" +
+	"\x19BotPaymentUpdateConfirmed\x12*\n" +
+	"\x06update\x18\x01 \x01(\v2\x12.kith.v1.BotUpdateR\x06update:\v\x92\xb5\x18\a\b\x9b\t\x10\x03\x18\x01\"\xc9\x01\n" +
+	"\bBotQueue\x12\x17\n" +
+	"\alast_id\x18\x01 \x01(\x04R\x06lastId\x12'\n" +
+	"\x0fremoved_through\x18\x02 \x01(\x04R\x0eremovedThrough\x12\x18\n" +
+	"\apending\x18\x03 \x01(\rR\apending\x12\x18\n" +
+	"\aallowed\x18\x04 \x03(\tR\aallowed\x12\x1b\n" +
+	"\ttimer_set\x18\x05 \x01(\bR\btimerSet:*\x9a\xb5\x18&\b\x91\b\x1a\x1bto deliver updates to a bot0\x01@\x01X\x01\"\xd9\x01\n" +
+	"\n" +
+	"BotWebhook\x12\x10\n" +
+	"\x03url\x18\x01 \x01(\tR\x03url\x12!\n" +
+	"\fsecret_token\x18\x02 \x01(\tR\vsecretToken\x12'\n" +
+	"\x0fmax_connections\x18\x03 \x01(\rR\x0emaxConnections\x12\"\n" +
+	"\rlast_error_at\x18\x04 \x01(\x03R\vlastErrorAt\x12\x1d\n" +
+	"\n" +
+	"last_error\x18\x05 \x01(\tR\tlastError:*\x9a\xb5\x18&\b\x92\b\x1a\x1bto deliver updates to a bot0\x01@\x01X\x01\"\xd8\x06\n" +
+	"\tBotUpdate\x12\x0e\n" +
+	"\x02id\x185 \x01(\x04R\x02id\x12+\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x17.kith.v1.BotUpdate.KindR\x04kind\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12'\n" +
 	"\x0fconversation_id\x18\x03 \x01(\x04R\x0econversationId\x12\x10\n" +
@@ -420,10 +1416,19 @@ const file_actors_feature_botupdates_botupdates_proto_rawDesc = "" +
 	"\x06MEMBER\x10\x01\x12\x11\n" +
 	"\rADMINISTRATOR\x10\x02\x12\n" +
 	"\n" +
-	"\x06KICKED\x10\x03:5\x9a\xb5\x181\b\x90\b\x1a\x1bto deliver updates to a bot0\x01@\x01J\x01\x06R\x06updateX\x012j\n" +
+	"\x06KICKED\x10\x03:5\x9a\xb5\x181\b\x90\b\x1a\x1bto deliver updates to a bot0\x01@\x01J\x01\x06R\x06updateX\x012\xa1\x05\n" +
 	"\n" +
 	"BotUpdates\x12\\\n" +
 	"\aEnqueue\x12!.kith.v1.EnqueueBotUpdatesRequest\x1a\".kith.v1.EnqueueBotUpdatesResponse\"\n" +
+	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12U\n" +
+	"\x04Poll\x12\x1e.kith.v1.PollBotUpdatesRequest\x1a\x1f.kith.v1.PollBotUpdatesResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12V\n" +
+	"\x04Read\x12\x1e.kith.v1.ReadBotUpdatesRequest\x1a\x1f.kith.v1.ReadBotUpdatesResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12^\n" +
+	"\aConfirm\x12!.kith.v1.ConfirmBotUpdatesRequest\x1a\".kith.v1.ConfirmBotUpdatesResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12Y\n" +
+	"\n" +
+	"SetWebhook\x12\x1d.kith.v1.SetBotWebhookRequest\x1a\x1e.kith.v1.SetBotWebhookResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12n\n" +
+	"\rRecordFailure\x12'.kith.v1.RecordBotWebhookFailureRequest\x1a(.kith.v1.RecordBotWebhookFailureResponse\"\n" +
+	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12[\n" +
+	"\bMaintain\x12 .kith.v1.MaintainBotQueueRequest\x1a!.kith.v1.MaintainBotQueueResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01B\x94\x01\xa0\xb6\x18\x01\xaa\xb6\x18|\n" +
 	"\x1bto deliver updates to a bot\x1a=чтобы доставлять боту обновления\"\x1e用于向机器人发送更新Z\x0ekith/actors/pbb\x06proto3"
 
@@ -440,26 +1445,64 @@ func file_actors_feature_botupdates_botupdates_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_feature_botupdates_botupdates_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_actors_feature_botupdates_botupdates_proto_msgTypes = make([]protoimpl.MessageInfo, 3)
+var file_actors_feature_botupdates_botupdates_proto_msgTypes = make([]protoimpl.MessageInfo, 22)
 var file_actors_feature_botupdates_botupdates_proto_goTypes = []any{
-	(BotUpdate_Kind)(0),               // 0: kith.v1.BotUpdate.Kind
-	(BotUpdate_Status)(0),             // 1: kith.v1.BotUpdate.Status
-	(*EnqueueBotUpdatesRequest)(nil),  // 2: kith.v1.EnqueueBotUpdatesRequest
-	(*EnqueueBotUpdatesResponse)(nil), // 3: kith.v1.EnqueueBotUpdatesResponse
-	(*BotUpdate)(nil),                 // 4: kith.v1.BotUpdate
+	(BotUpdate_Kind)(0),                     // 0: kith.v1.BotUpdate.Kind
+	(BotUpdate_Status)(0),                   // 1: kith.v1.BotUpdate.Status
+	(*BotUpdateTypes)(nil),                  // 2: kith.v1.BotUpdateTypes
+	(*EnqueueBotUpdatesRequest)(nil),        // 3: kith.v1.EnqueueBotUpdatesRequest
+	(*EnqueueBotUpdatesResponse)(nil),       // 4: kith.v1.EnqueueBotUpdatesResponse
+	(*PollBotUpdatesRequest)(nil),           // 5: kith.v1.PollBotUpdatesRequest
+	(*PollBotUpdatesResponse)(nil),          // 6: kith.v1.PollBotUpdatesResponse
+	(*ReadBotUpdatesRequest)(nil),           // 7: kith.v1.ReadBotUpdatesRequest
+	(*ReadBotUpdatesResponse)(nil),          // 8: kith.v1.ReadBotUpdatesResponse
+	(*ConfirmBotUpdatesRequest)(nil),        // 9: kith.v1.ConfirmBotUpdatesRequest
+	(*ConfirmBotUpdatesResponse)(nil),       // 10: kith.v1.ConfirmBotUpdatesResponse
+	(*SetBotWebhookRequest)(nil),            // 11: kith.v1.SetBotWebhookRequest
+	(*SetBotWebhookResponse)(nil),           // 12: kith.v1.SetBotWebhookResponse
+	(*RecordBotWebhookFailureRequest)(nil),  // 13: kith.v1.RecordBotWebhookFailureRequest
+	(*RecordBotWebhookFailureResponse)(nil), // 14: kith.v1.RecordBotWebhookFailureResponse
+	(*MaintainBotQueueRequest)(nil),         // 15: kith.v1.MaintainBotQueueRequest
+	(*MaintainBotQueueResponse)(nil),        // 16: kith.v1.MaintainBotQueueResponse
+	(*BotUpdatesPending)(nil),               // 17: kith.v1.BotUpdatesPending
+	(*BotPollStarted)(nil),                  // 18: kith.v1.BotPollStarted
+	(*BotWebhookChanged)(nil),               // 19: kith.v1.BotWebhookChanged
+	(*BotPaymentUpdateConfirmed)(nil),       // 20: kith.v1.BotPaymentUpdateConfirmed
+	(*BotQueue)(nil),                        // 21: kith.v1.BotQueue
+	(*BotWebhook)(nil),                      // 22: kith.v1.BotWebhook
+	(*BotUpdate)(nil),                       // 23: kith.v1.BotUpdate
 }
 var file_actors_feature_botupdates_botupdates_proto_depIdxs = []int32{
-	4, // 0: kith.v1.EnqueueBotUpdatesRequest.updates:type_name -> kith.v1.BotUpdate
-	0, // 1: kith.v1.BotUpdate.kind:type_name -> kith.v1.BotUpdate.Kind
-	1, // 2: kith.v1.BotUpdate.old_status:type_name -> kith.v1.BotUpdate.Status
-	1, // 3: kith.v1.BotUpdate.new_status:type_name -> kith.v1.BotUpdate.Status
-	2, // 4: kith.v1.BotUpdates.Enqueue:input_type -> kith.v1.EnqueueBotUpdatesRequest
-	3, // 5: kith.v1.BotUpdates.Enqueue:output_type -> kith.v1.EnqueueBotUpdatesResponse
-	5, // [5:6] is the sub-list for method output_type
-	4, // [4:5] is the sub-list for method input_type
-	4, // [4:4] is the sub-list for extension type_name
-	4, // [4:4] is the sub-list for extension extendee
-	0, // [0:4] is the sub-list for field type_name
+	23, // 0: kith.v1.EnqueueBotUpdatesRequest.updates:type_name -> kith.v1.BotUpdate
+	2,  // 1: kith.v1.PollBotUpdatesRequest.allowed:type_name -> kith.v1.BotUpdateTypes
+	23, // 2: kith.v1.ReadBotUpdatesResponse.updates:type_name -> kith.v1.BotUpdate
+	21, // 3: kith.v1.ReadBotUpdatesResponse.queue:type_name -> kith.v1.BotQueue
+	22, // 4: kith.v1.ReadBotUpdatesResponse.webhook:type_name -> kith.v1.BotWebhook
+	22, // 5: kith.v1.SetBotWebhookRequest.webhook:type_name -> kith.v1.BotWebhook
+	2,  // 6: kith.v1.SetBotWebhookRequest.allowed:type_name -> kith.v1.BotUpdateTypes
+	23, // 7: kith.v1.BotPaymentUpdateConfirmed.update:type_name -> kith.v1.BotUpdate
+	0,  // 8: kith.v1.BotUpdate.kind:type_name -> kith.v1.BotUpdate.Kind
+	1,  // 9: kith.v1.BotUpdate.old_status:type_name -> kith.v1.BotUpdate.Status
+	1,  // 10: kith.v1.BotUpdate.new_status:type_name -> kith.v1.BotUpdate.Status
+	3,  // 11: kith.v1.BotUpdates.Enqueue:input_type -> kith.v1.EnqueueBotUpdatesRequest
+	5,  // 12: kith.v1.BotUpdates.Poll:input_type -> kith.v1.PollBotUpdatesRequest
+	7,  // 13: kith.v1.BotUpdates.Read:input_type -> kith.v1.ReadBotUpdatesRequest
+	9,  // 14: kith.v1.BotUpdates.Confirm:input_type -> kith.v1.ConfirmBotUpdatesRequest
+	11, // 15: kith.v1.BotUpdates.SetWebhook:input_type -> kith.v1.SetBotWebhookRequest
+	13, // 16: kith.v1.BotUpdates.RecordFailure:input_type -> kith.v1.RecordBotWebhookFailureRequest
+	15, // 17: kith.v1.BotUpdates.Maintain:input_type -> kith.v1.MaintainBotQueueRequest
+	4,  // 18: kith.v1.BotUpdates.Enqueue:output_type -> kith.v1.EnqueueBotUpdatesResponse
+	6,  // 19: kith.v1.BotUpdates.Poll:output_type -> kith.v1.PollBotUpdatesResponse
+	8,  // 20: kith.v1.BotUpdates.Read:output_type -> kith.v1.ReadBotUpdatesResponse
+	10, // 21: kith.v1.BotUpdates.Confirm:output_type -> kith.v1.ConfirmBotUpdatesResponse
+	12, // 22: kith.v1.BotUpdates.SetWebhook:output_type -> kith.v1.SetBotWebhookResponse
+	14, // 23: kith.v1.BotUpdates.RecordFailure:output_type -> kith.v1.RecordBotWebhookFailureResponse
+	16, // 24: kith.v1.BotUpdates.Maintain:output_type -> kith.v1.MaintainBotQueueResponse
+	18, // [18:25] is the sub-list for method output_type
+	11, // [11:18] is the sub-list for method input_type
+	11, // [11:11] is the sub-list for extension type_name
+	11, // [11:11] is the sub-list for extension extendee
+	0,  // [0:11] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_botupdates_botupdates_proto_init() }
@@ -474,7 +1517,7 @@ func file_actors_feature_botupdates_botupdates_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_botupdates_botupdates_proto_rawDesc), len(file_actors_feature_botupdates_botupdates_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   3,
+			NumMessages:   22,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -2177,6 +2177,10 @@ export interface Events {
   OwnBotsChanged: OwnBotsChanged;
   CallbackAnswered: CallbackAnswered;
   BotChanged: BotChanged;
+  BotUpdatesPending: BotUpdatesPending;
+  BotPollStarted: BotPollStarted;
+  BotWebhookChanged: BotWebhookChanged;
+  BotPaymentUpdateConfirmed: BotPaymentUpdateConfirmed;
   FavouritesChanged: FavouritesChanged;
   CaseUpdated: CaseUpdated;
   ChannelCreated: ChannelCreated;
@@ -2292,6 +2296,10 @@ export type Signal =
   | 'AccessChanged'
   | 'AnswerChunk'
   | 'CallbackAnswered'
+  | 'BotUpdatesPending'
+  | 'BotPollStarted'
+  | 'BotWebhookChanged'
+  | 'BotPaymentUpdateConfirmed'
   | 'Commented'
   | 'ReadMoved'
   | 'DeliveredMoved'
@@ -5170,6 +5178,82 @@ export interface CallbackAnswered {
 /** BotChanged tells the servers that a bot's token or settings have changed. Clients never receive it. */
 export type BotChanged = Record<string, never>;
 
+/** BotUpdatesPending tells the servers that a bot has updates to deliver. Clients never receive it. */
+export interface BotUpdatesPending {
+  /** Whether the bot has a webhook. */
+  webhook?: boolean;
+}
+
+/** BotPollStarted tells the servers to end a bot's earlier getUpdates requests. Clients never receive it. */
+export interface BotPollStarted {
+  poll_id?: number;
+}
+
+/** BotWebhookChanged tells the servers that a bot has set or deleted its webhook. Clients never receive it. */
+export type BotWebhookChanged = Record<string, never>;
+
+/**
+ * BotPaymentUpdateConfirmed tells other features that a bot has confirmed a SUCCESSFUL_PAYMENT update.
+ * Clients never receive it.
+ */
+export interface BotPaymentUpdateConfirmed {
+  update?: BotUpdate;
+}
+
+export type BotUpdateKind =
+  | 'KIND_UNSPECIFIED'
+  | 'MESSAGE'
+  | 'EDITED_MESSAGE'
+  | 'CHANNEL_POST'
+  | 'EDITED_CHANNEL_POST'
+  /** Delivered as a message with `new_chat_members`. */
+  | 'MEMBERS_JOINED'
+  /** Delivered as a message with `left_chat_member`. */
+  | 'MEMBER_LEFT'
+  | 'CALLBACK_QUERY'
+  | 'MY_CHAT_MEMBER'
+  | 'CHAT_JOIN_REQUEST'
+  | 'POLL_ANSWER'
+  | 'INLINE_QUERY'
+  | 'SHIPPING_QUERY'
+  | 'PRE_CHECKOUT_QUERY'
+  /** Delivered as a message with `successful_payment`. */
+  | 'SUCCESSFUL_PAYMENT';
+
+/** A Status is the bot's membership in a chat. */
+export type BotUpdateStatus =
+  | 'LEFT'
+  | 'MEMBER'
+  | 'ADMINISTRATOR'
+  /** The bot is banned or blocked. */
+  | 'KICKED';
+
+/**
+ * A BotUpdate is an entry in a bot's queue. It holds only references, which are resolved at delivery, so
+ * the bot never receives anything that has been deleted in the meantime.
+ */
+export interface BotUpdate {
+  /** The update ID. Enqueue sets it. */
+  id?: number;
+  kind?: BotUpdateKind;
+  /** Unix milliseconds. Enqueue sets it. */
+  at?: number;
+  conversation_id?: number;
+  seq?: number;
+  /** The index of an album's item. Each item is a separate update. */
+  item?: number;
+  /** The number of the user who caused the update, or 0. Messages have their own author. */
+  user?: number;
+  /** The numbers of the users who joined or left. */
+  members?: number[];
+  query_id?: string;
+  callback_data?: string;
+  /** The 1-based options of a vote. Empty if it was retracted. */
+  poll_options?: number[];
+  old_status?: BotUpdateStatus;
+  new_status?: BotUpdateStatus;
+}
+
 export interface SetFavouriteRequest {
   request_id?: string;
   conversation_id?: number;
@@ -6424,6 +6508,8 @@ export interface DialogInfo {
   slow_mode_seconds?: number;
   /** Whether messages are end-to-end encrypted. */
   encrypted?: boolean;
+  /** The number of bots in a direct conversation or group. If there are any, call Bots.Menu. */
+  bots?: number;
 }
 
 /** DialogState is the state of a conversation for one member. */
