@@ -11,11 +11,11 @@ import (
 // botHandlers returns the endpoints of `kith bot`, keyed by path under /admin/.
 func (o Operator) botHandlers() map[string]httpapi.ConsoleHandler {
 	return map[string]httpapi.ConsoleHandler{
-		"bots":        httpapi.JSONHandler(o.listBots),
-		"bots/create": httpapi.JSONHandler(o.createBot),
-		"bots/token":  httpapi.JSONHandler(o.rotateBotToken),
+		"bots":          httpapi.JSONHandler(o.listBots),
+		"bots/create":   httpapi.JSONHandler(o.createBot),
+		"bots/token":    httpapi.JSONHandler(o.rotateBotToken),
 		"bots/payments": httpapi.JSONHandler(o.setBotPayments),
-		"bots/delete": httpapi.JSONHandler(o.deleteBot),
+		"bots/delete":   httpapi.JSONHandler(o.deleteBot),
 	}
 }
 

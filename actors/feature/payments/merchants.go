@@ -61,7 +61,9 @@ func providerInfo(v entity.Viewer) *pb.PaymentProviderInfo {
 	return info
 }
 
-func webhookPath(bot entity.Ref) string { return fmt.Sprintf("%s%d/%d", WebhookPath, bot.Tenant, bot.ID) }
+func webhookPath(bot entity.Ref) string {
+	return fmt.Sprintf("%s%d/%d", WebhookPath, bot.Tenant, bot.ID)
+}
 
 // providerToken has Telegram's format, because bots look for ":TEST:" in it. It is not a secret. It keeps a
 // bot that expects live payments from accepting test cards.

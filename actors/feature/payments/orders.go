@@ -60,7 +60,9 @@ func loadOrder(v entity.Viewer, id string) *pb.StoredOrder {
 	return nil
 }
 
-func putOrder(tx *entity.Tx, o *pb.StoredOrder) { orders.Put(tx, pb.StoredOrderKey{Order: o.Order.OrderId}, o) }
+func putOrder(tx *entity.Tx, o *pb.StoredOrder) {
+	orders.Put(tx, pb.StoredOrderKey{Order: o.Order.OrderId}, o)
+}
 
 func deleteOrder(tx *entity.Tx, id string) {
 	orders.Delete(tx, pb.StoredOrderKey{Order: id})

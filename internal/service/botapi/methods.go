@@ -12,8 +12,20 @@ func listMethods() []*method {
 		newMethod("setMyCommands", setMyCommands),
 		newMethod("getMyCommands", getMyCommands),
 		newMethod("deleteMyCommands", deleteMyCommands),
+		newMethod("setMyName", setMyName),
+		newMethod("getMyName", getMyName),
+		newMethod("setMyDescription", setMyDescription),
+		newMethod("getMyDescription", getMyDescription),
+		newMethod("setMyShortDescription", setMyShortDescription),
+		newMethod("getMyShortDescription", getMyShortDescription),
+		newMethod("setChatMenuButton", setChatMenuButton),
+		newMethod("getChatMenuButton", getChatMenuButton),
 
 		// Updates.
+		newMethod("getUpdates", getUpdates),
+		newMethod("setWebhook", setWebhook),
+		newMethod("deleteWebhook", deleteWebhook),
+		newMethod("getWebhookInfo", getWebhookInfo),
 
 		// Text messages and keyboards.
 		newMethod("sendMessage", sendMessage),
@@ -24,8 +36,39 @@ func listMethods() []*method {
 		newMethod("answerCallbackQuery", answerCallbackQuery),
 
 		// Files and other content.
+		newMethod("sendPhoto", sendFile(kindPhoto)),
+		newMethod("sendVideo", sendFile(kindVideo)),
+		newMethod("sendAnimation", sendFile(kindAnimation)),
+		newMethod("sendAudio", sendFile(kindAudio)),
+		newMethod("sendVoice", sendFile(kindVoice)),
+		newMethod("sendDocument", sendFile(kindDocument)),
+		newMethod("sendSticker", sendFile(kindSticker)),
+		newMethod("sendMediaGroup", sendMediaGroup),
+		newMethod("sendLocation", sendLocation),
+		newMethod("sendPoll", sendPoll),
+		newMethod("stopPoll", stopPoll),
+		newMethod("editMessageCaption", editMessageCaption),
+		newMethod("setMessageReaction", setMessageReaction),
+		newMethod("forwardMessage", forwardMessage),
+		newMethod("copyMessage", copyMessage),
+		newMethod("getFile", getFile),
+		newMethod("getUserProfilePhotos", getUserProfilePhotos),
 
 		// Chats and their members.
+		newMethod("getChat", getChat),
+		newMethod("leaveChat", leaveChat),
+		newMethod("pinChatMessage", pinChatMessage),
+		newMethod("unpinChatMessage", unpinChatMessage),
+		newMethod("getChatMember", getChatMember),
+		newMethod("getChatAdministrators", getChatAdministrators),
+		newMethod("getChatMemberCount", getChatMemberCount),
+		newMethod("banChatMember", banChatMember),
+		newMethod("unbanChatMember", unbanChatMember),
+		newMethod("restrictChatMember", restrictChatMember),
+		newMethod("createChatInviteLink", createChatInviteLink),
+		newMethod("revokeChatInviteLink", revokeChatInviteLink),
+		newMethod("approveChatJoinRequest", approveChatJoinRequest),
+		newMethod("declineChatJoinRequest", declineChatJoinRequest),
 
 		// Inline mode and drafts.
 
@@ -60,6 +103,8 @@ func methodsByName() map[string]*method {
 	for _, m := range listMethods() {
 		byName[strings.ToLower(m.name)] = m
 	}
+	// Telegram still accepts these old names.
+	byName["kickchatmember"], byName["getchatmemberscount"] = byName["banchatmember"], byName["getchatmembercount"]
 	return byName
 }
 

@@ -57,7 +57,10 @@ func sendInvoice(r *request, p *sendInvoiceParams) (*Message, error) {
 	if buttons := slices.Collect(conversation.Buttons(o.markup)); len(buttons) > 0 && !buttons[0].GetPay() {
 		return nil, badRequest("REPLY_MARKUP_BUY_EMPTY")
 	}
-	//PHOTO
+	if p.PhotoURL != "" {
+		photo, _ := r.storeURL(r.bot.caller, kindPhoto, p.PhotoURL) // A broken image must not prevent a sale.
+		invoice.Photo = photo.GetImage()
+	}
 	return o.send(&pb.Content{Type: &pb.Content_Invoice{Invoice: invoice}})
 }
 

@@ -24,13 +24,16 @@ var updateRenderers = map[pb.BotUpdate_Kind]updateRenderer{
 	pb.BotUpdate_CALLBACK_QUERY:      renderCallbackQuery,
 
 	// Polls.
+	pb.BotUpdate_POLL_ANSWER: renderPollAnswer,
 
 	// Chat members.
+	pb.BotUpdate_MY_CHAT_MEMBER:    renderMyChatMember,
+	pb.BotUpdate_CHAT_JOIN_REQUEST: renderJoinRequest,
 
 	// Inline mode.
 
 	// Payments.
-	pb.BotUpdate_SHIPPING_QUERY: renderOrderUpdate,
+	pb.BotUpdate_SHIPPING_QUERY:     renderOrderUpdate,
 	pb.BotUpdate_PRE_CHECKOUT_QUERY: renderOrderUpdate,
 	pb.BotUpdate_SUCCESSFUL_PAYMENT: renderOrderUpdate,
 }

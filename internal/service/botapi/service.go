@@ -40,6 +40,10 @@ type Deps struct {
 	Now      func() time.Time // the clock for rate limits
 	Log      *slog.Logger
 	Metrics  prometheus.Registerer
+
+	PublicURL     func(tenant string) string    // returns the base of a tenant's links
+	LongPolls     func() httpapi.LongPollBudget // called only while requests are served
+	SendsWebhooks func() bool                   // whether this node currently delivers webhooks; must not block
 }
 
 // Service serves the Bot API and issues bot tokens. It is safe for concurrent use.
@@ -50,6 +54,10 @@ type Service struct {
 	limits  limits
 	tokens  *ratelimit.Cache[tokenKey, tokenState]
 	spooled spoolBudget
+	probes  chan struct{} // a semaphore of size maxProbes
+
+	polls    longPolls
+	webhooks *webhookDispatcher
 
 	ctx  context.Context // canceled by Stop
 	stop context.CancelCauseFunc
@@ -62,8 +70,10 @@ func New(deps Deps) (*Service, error) {
 		return nil, err
 	}
 	s := &Service{Deps: deps, methods: methodsByName(), metrics: m, limits: newLimits()}
+	s.probes = make(chan struct{}, maxProbes)
 	s.tokens = ratelimit.NewCache[tokenKey, tokenState](maxKnownTokens)
 	s.ctx, s.stop = context.WithCancelCause(context.Background())
+	s.webhooks = newWebhookDispatcher(s)
 	return s, nil
 }
 
@@ -74,8 +84,15 @@ func (s *Service) Mount(h *httpapi.Server) error {
 			Path: "/bot{token}/{method...}", Name: "bot_api", Methods: []string{fasthttp.MethodGet, fasthttp.MethodPost},
 			Serve: s.serveMethod, WriteError: writeError,
 		},
+		httpapi.Route{Path: "/file/bot{token}/{path...}", Name: "bot_file", Serve: s.serveFile, WriteError: writeError},
 	))
 }
 
-// Stop ends the requests that are waiting.
-func (s *Service) Stop() { s.stop(entity.ErrServerStopping) }
+// Start allows webhook deliveries to begin.
+func (s *Service) Start() { s.webhooks.group.MarkReady() }
+
+// Stop ends waiting requests and webhook deliveries.
+func (s *Service) Stop() {
+	s.stop(entity.ErrServerStopping)
+	s.webhooks.stop()
+}

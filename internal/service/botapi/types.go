@@ -13,13 +13,16 @@ type Update struct {
 	CallbackQuery     *CallbackQuery `json:"callback_query,omitempty"`
 
 	// Polls.
+	PollAnswer *PollAnswer `json:"poll_answer,omitempty"`
 
 	// Chat members.
+	MyChatMember    *ChatMemberUpdated `json:"my_chat_member,omitempty"`
+	ChatJoinRequest *ChatJoinRequest   `json:"chat_join_request,omitempty"`
 
 	// Inline mode.
 
 	// Payments.
-	ShippingQuery *ShippingQuery `json:"shipping_query,omitempty"`
+	ShippingQuery    *ShippingQuery    `json:"shipping_query,omitempty"`
 	PreCheckoutQuery *PreCheckoutQuery `json:"pre_checkout_query,omitempty"`
 }
 
@@ -71,9 +74,22 @@ type Message struct {
 	ReplyMarkup    *InlineKeyboardMarkup `json:"reply_markup,omitempty"`
 
 	// Files and other content.
+	MediaGroupID    string          `json:"media_group_id,omitempty"`
+	Photo           []PhotoSize     `json:"photo,omitempty"`
+	Video           *Video          `json:"video,omitempty"`
+	Animation       *Video          `json:"animation,omitempty"`
+	Audio           *Audio          `json:"audio,omitempty"`
+	Voice           *Audio          `json:"voice,omitempty"`
+	Document        *Document       `json:"document,omitempty"`
+	Sticker         *Sticker        `json:"sticker,omitempty"`
+	Caption         string          `json:"caption,omitempty"`
+	CaptionEntities []MessageEntity `json:"caption_entities,omitempty"`
+	Location        *Location       `json:"location,omitempty"`
+	Contact         *Contact        `json:"contact,omitempty"`
+	Poll            *Poll           `json:"poll,omitempty"`
 
 	// Payments.
-	Invoice *Invoice `json:"invoice,omitempty"`
+	Invoice           *Invoice           `json:"invoice,omitempty"`
 	SuccessfulPayment *SuccessfulPayment `json:"successful_payment,omitempty"`
 }
 
