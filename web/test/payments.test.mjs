@@ -73,9 +73,15 @@ browserTest('payments: a user buys a T-shirt, and deletes the saved payment data
   await sees(sheet, 'Waiting for your payment', 'waiting');
   const origins = [page.url(), await page.getByRole('link').getAttribute('href')].map((url) => new URL(url).origin);
   await page.getByLabel('Save this card').check();
-  await Promise.all([page.waitForEvent('close'), page.getByRole('button', { name: 'Pay' }).click({ noWaitAfter: true })]);
+  await Promise.all([
+    page.waitForEvent('close'),
+    page.getByRole('button', { name: 'Pay' }).click({ noWaitAfter: true }),
+  ]);
   for (const origin of origins) ann.requests.delete(origin);
-  await bot.call('answerPreCheckoutQuery', { pre_checkout_query_id: (await bot.next('pre_checkout_query')).id, ok: true });
+  await bot.call('answerPreCheckoutQuery', {
+    pre_checkout_query_id: (await bot.next('pre_checkout_query')).id,
+    ok: true,
+  });
   const { total_amount, order_info } = (await bot.next('message')).successful_payment;
   assert.deepEqual([total_amount, order_info.name, order_info.shipping_address.post_code], [2950, 'Ann Lee', '10115']);
   await sees(sheet, 'Payment successful', 'paid');

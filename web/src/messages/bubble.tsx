@@ -120,7 +120,12 @@ export function Bubble({ dialog: d, message, named, read }: BubbleProps) {
         </div>
       ) : body.content.invoice || body.content.payment_receipt ? (
         <div class="located">
-          <Lazy load={() => import('../payments/message.tsx')} what="PaymentMessage" props={{ dialog: d, message }} quiet />
+          <Lazy
+            load={() => import('../payments/message.tsx')}
+            what="PaymentMessage"
+            props={{ dialog: d, message }}
+            quiet
+          />
         </div>
       ) : body.content.link ? (
         <LinkCard

@@ -2,7 +2,8 @@ import { h } from 'preact';
 import { openSheet } from '../ui/sheet.tsx';
 import type { Message } from '../store/log.ts';
 
-export const forwardable = ({ body: { content } }: Message) => !(content?.image?.once || content?.live || content?.invoice || content?.payment_receipt);
+export const forwardable = ({ body: { content } }: Message) =>
+  !(content?.image?.once || content?.live || content?.invoice || content?.payment_receipt);
 
 /** openForward loads and opens the forwarding sheet. */
 export async function openForward(conversation: number, seqs: number[]) {

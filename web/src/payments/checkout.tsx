@@ -3,7 +3,14 @@
 import { type Signal, useSignal } from '@preact/signals';
 import { httpCall } from '../api/http.ts';
 import { call } from '../api/socket.ts';
-import type { Invoice, LabeledPrice, Order, OrderInfo, PaymentFormRequest, PaymentFormResponse } from '../api/types.gen.ts';
+import type {
+  Invoice,
+  LabeledPrice,
+  Order,
+  OrderInfo,
+  PaymentFormRequest,
+  PaymentFormResponse,
+} from '../api/types.gen.ts';
 import { botUsername } from '../store/dialog.ts';
 import { Radio, Switch } from '../ui/rows.tsx';
 import { openSheet, Sheet } from '../ui/sheet.tsx';
@@ -20,7 +27,8 @@ export async function openCheckout(message: PaymentFormRequest) {
   openSheet(() => <Checkout message={message} form={form} />);
 }
 
-const isWaiting = (order?: Order) => Boolean(order && !order.failure && order.state !== 'READY' && order.state !== 'PAID');
+const isWaiting = (order?: Order) =>
+  Boolean(order && !order.failure && order.state !== 'READY' && order.state !== 'PAID');
 
 function Checkout({ message, form }: { message: PaymentFormRequest; form: PaymentFormResponse }) {
   const order = useSignal(isWaiting(form.last_order) ? form.last_order : undefined);
@@ -29,8 +37,13 @@ function Checkout({ message, form }: { message: PaymentFormRequest; form: Paymen
     order.value = next;
   };
   const order_id = order.value?.order_id;
-  usePolling(isWaiting(order.value) && order_id, () => call('Payments.GetOrder', { order_id }), (reply) => show(reply.order));
-  const begin = async () => show((await call('Payments.Begin', { ...message, order_info: info.value, save: save.value })).order);
+  usePolling(
+    isWaiting(order.value) && order_id,
+    () => call('Payments.GetOrder', { order_id }),
+    (reply) => show(reply.order),
+  );
+  const begin = async () =>
+    show((await call('Payments.Begin', { ...message, order_info: info.value, save: save.value })).order);
   return (
     <Sheet title={strings.checkout}>
       {!order.value ? (
@@ -84,7 +97,8 @@ function Review({ form: { invoice = {}, provider }, order, show }: ReviewProps) 
   const { busy, error, run } = useAction();
   const shipping = useSignal(order.shipping_options?.[0]);
   const prices = [...invoice.prices!, ...(shipping.value?.prices ?? [])];
-  const pay = async () => show({ ...order, state: 'AWAITING_PAYMENT', url: await openPaymentPage(order, shipping.value?.id) });
+  const pay = async () =>
+    show({ ...order, state: 'AWAITING_PAYMENT', url: await openPaymentPage(order, shipping.value?.id) });
   return (
     <form class="form scroll payment-form" onSubmit={run(pay)}>
       {order.shipping_options && (

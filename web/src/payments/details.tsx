@@ -18,7 +18,9 @@ export function DetailFields({ invoice, info }: { invoice: Invoice; info: Signal
   return (
     <>
       {invoice.need_name && <Field label={strings.name} autocomplete="name" {...bind('name')} />}
-      {invoice.need_phone_number && <Field label={strings.phone} type="tel" autocomplete="tel" {...bind('phone_number')} />}
+      {invoice.need_phone_number && (
+        <Field label={strings.phone} type="tel" autocomplete="tel" {...bind('phone_number')} />
+      )}
       {invoice.need_email && <Field label={strings.email} type="email" autocomplete="email" {...bind('email')} />}
       {invoice.need_shipping_address && <AddressFields {...bind('shipping_address')} />}
     </>
@@ -26,7 +28,10 @@ export function DetailFields({ invoice, info }: { invoice: Invoice; info: Signal
 }
 
 function AddressFields({ value = {}, set }: { value?: ShippingAddress; set: (address: ShippingAddress) => void }) {
-  const bind = (key: keyof ShippingAddress) => ({ value: value[key], set: (text: string) => set({ ...value, [key]: text }) });
+  const bind = (key: keyof ShippingAddress) => ({
+    value: value[key],
+    set: (text: string) => set({ ...value, [key]: text }),
+  });
   const options = useMemo(countries, []);
   return (
     <div class="payment-address" role="group" aria-label={strings.shippingAddress}>
@@ -38,7 +43,12 @@ function AddressFields({ value = {}, set }: { value?: ShippingAddress; set: (add
       <label class="payment-field">
         <span class="small soft">{strings.country}</span>
         <span class="field">
-          <select required autocomplete="country" value={value.country_code ?? ''} onChange={(e) => set({ ...value, country_code: e.currentTarget.value })}>
+          <select
+            required
+            autocomplete="country"
+            value={value.country_code ?? ''}
+            onChange={(e) => set({ ...value, country_code: e.currentTarget.value })}
+          >
             <option value="" />
             {options.map(([code, name]) => (
               <option key={code} value={code}>

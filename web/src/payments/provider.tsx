@@ -20,7 +20,9 @@ export function ProviderSetting({ bot_id }: { bot_id: string }) {
     }, showError);
   }, [bot_id]);
   if (!info.value.enabled && !info.value.connected) return null;
-  return <Row icon="box" name={strings.payments} act={() => openSheet(() => <Provider bot_id={bot_id} info={info} />)} />;
+  return (
+    <Row icon="box" name={strings.payments} act={() => openSheet(() => <Provider bot_id={bot_id} info={info} />)} />
+  );
 }
 
 function Provider({ bot_id, info }: { bot_id: string; info: Signal<PaymentProviderInfo> }) {
@@ -50,7 +52,13 @@ function Provider({ bot_id, info }: { bot_id: string; info: Signal<PaymentProvid
           <CopyRow name={strings.webhookUrl} text={location.origin + webhook_path} />
         </ul>
         <Field label={strings.apiKey} type="password" autocomplete="new-password" {...bind('key')} />
-        <Field label={strings.webhookSecret} type="password" autocomplete="new-password" optional {...bind('webhook_secret')} />
+        <Field
+          label={strings.webhookSecret}
+          type="password"
+          autocomplete="new-password"
+          optional
+          {...bind('webhook_secret')}
+        />
         <p class="small soft">{strings.keyHint}</p>
         <Footer error={error}>
           {connected && (

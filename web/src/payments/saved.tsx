@@ -38,7 +38,11 @@ function PaymentData() {
   };
   const { order_info, providers = [] } = saved.value ?? {};
   useEffect(() => void run(() => fetch().then(show))(), []);
-  usePolling(providers.some((p) => p.status === 'DELETING'), fetch, show);
+  usePolling(
+    providers.some((p) => p.status === 'DELETING'),
+    fetch,
+    show,
+  );
   const statuses: Record<string, string> = {
     SAVED: strings.cardsSaved,
     DELETING: strings.cardsDeleting,
@@ -52,7 +56,10 @@ function PaymentData() {
         {saved.value && (
           <ul class="rows" aria-live="polite">
             <li>
-              <RowLabel name={strings.savedDetails} hint={formatDetails(withPlus(order_info)) || strings.nothingSaved} />
+              <RowLabel
+                name={strings.savedDetails}
+                hint={formatDetails(withPlus(order_info)) || strings.nothingSaved}
+              />
             </li>
             {providers.map((p, i) => (
               <li key={i}>

@@ -21,7 +21,8 @@ export const en = {
   save: 'Save for next time',
   saveHint: 'Saves your details and lets you save a card. You can delete both in Settings.',
   sellerNotice: (bot: string) => `The developer of ${bot} will receive your name and the details you enter.`,
-  providerNotice: (provider: string) => `You’ll enter your card on a ${provider} page. Neither this server nor the seller receives the card number.`,
+  providerNotice: (provider: string) =>
+    `You’ll enter your card on a ${provider} page. Neither this server nor the seller receives the card number.`,
   alreadyPaid: 'You’ve already paid this invoice. Continue only if you want to pay again.',
   next: 'Continue',
   back: 'Back',
@@ -44,7 +45,8 @@ export const en = {
   tryAgain: 'Try again',
   deleteData: 'Delete payment data',
   deleteDataRow: 'Saved addresses and cards',
-  deleteDataHint: 'This deletes your saved details, cancels unpaid orders, and asks payment providers to delete your cards. Sellers keep what you already sent them.',
+  deleteDataHint:
+    'This deletes your saved details, cancels unpaid orders, and asks payment providers to delete your cards. Sellers keep what you already sent them.',
   savedDetails: 'Saved details',
   nothingSaved: 'None',
   delete: 'Delete',
@@ -61,7 +63,8 @@ export const en = {
   webhookUrl: 'Webhook URL for Stripe',
   apiKey: 'Stripe API key',
   webhookSecret: 'Webhook signing secret (optional)',
-  keyHint: 'Use a restricted key that can write Checkout Sessions, PaymentIntents and Customers. It’s stored encrypted and never shown again.',
+  keyHint:
+    'Use a restricted key that can write Checkout Sessions, PaymentIntents and Customers. It’s stored encrypted and never shown again.',
   connect: 'Connect',
   replaceKey: 'Replace key',
   disconnect: 'Disconnect',

@@ -44,7 +44,8 @@ export const zh: Strings = {
   tryAgain: '重试',
   deleteData: '删除支付数据',
   deleteDataRow: '已保存的地址和银行卡',
-  deleteDataHint: '这将删除你保存的信息、取消未付款的订单，并请求支付服务商删除你的银行卡。已发送给卖家的信息仍由卖家保留。',
+  deleteDataHint:
+    '这将删除你保存的信息、取消未付款的订单，并请求支付服务商删除你的银行卡。已发送给卖家的信息仍由卖家保留。',
   savedDetails: '已保存的信息',
   nothingSaved: '无',
   delete: '删除',
