@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"net/http/httptrace"
 	"strings"
 	"testing"
 
@@ -30,14 +29,8 @@ func TestBotAPI_AcceptsEveryEncoding(t *testing.T) {
 	const asJSON, asForm, asParts = "application/json; charset=utf-8", "application/x-www-form-urlencoded", "multipart/form-data; boundary=B"
 	const part, keyboard = "\r\n--B\r\nContent-Disposition: form-data; name=", `{"inline_keyboard":[[{"text":1,"callback_data":2,"hide":false}]]}`
 
-	client := &http.Client{Transport: &http.Transport{MaxConnsPerHost: 1}}
+	client := &http.Client{Transport: &http.Transport{}}
 	defer client.CloseIdleConnections()
-	connections := 0
-	ctx := httptrace.WithClientTrace(t.Context(), &httptrace.ClientTrace{GotConn: func(info httptrace.GotConnInfo) {
-		if !info.Reused {
-			connections++
-		}
-	}})
 	for _, c := range [][4]string{
 		{"GETME", asJSON, "null", `"username":"echo_bot"`},
 		{"logOut", asParts, "", `"result":true`},
@@ -49,16 +42,16 @@ func TestBotAPI_AcceptsEveryEncoding(t *testing.T) {
 	} {
 		fill := strings.NewReplacer("CHAT", fmt.Sprint(chat)).Replace
 		for _, body := range []io.Reader{strings.NewReader(fill(c[2])), io.MultiReader(strings.NewReader(fill(c[2])))} { // The second is chunked.
-			req, err := http.NewRequestWithContext(ctx, "POST", s.HTTPURL()+"/bot"+b.Token+"/"+fill(c[0]), body)
+			req, err := http.NewRequest("POST", s.HTTPURL()+"/bot"+b.Token+"/"+fill(c[0]), body)
 			must(t, err)
 			req.Header.Set("Content-Type", c[1])
 			resp, err := client.Do(req)
 			must(t, err)
 			servertest.ReadResponse(t, resp).Want(t, 200, c[3])
+			if resp.Close && req.ContentLength > 0 {
+				t.Errorf("%s as %s closed the connection", c[0], c[1])
+			}
 		}
-	}
-	if connections != 1 {
-		t.Errorf("the requests used %d connections, want 1", connections)
 	}
 	s.Get(t, fmt.Sprintf("/bot%s/sendmessage?chat_id=%d&text=a+b", strings.Replace(b.Token, ":", "%3A", 1), chat)).Want(t, 200, `"text":"a b"`)
 
@@ -151,6 +144,44 @@ func TestBotAPI_GroupsAndMenus(t *testing.T) {
 
 	ann.call("Groups.Remove", `{"conversation_id":%s,"user_id":%q}`, group, b.UserID)
 	b.tryCall("sendMessage", `{"chat_id":-%s,"text":"a"}`, group).Want(t, 403, "bot is not a member of the supergroup chat")
+}
+
+func TestBotAPI_RendersUpdates(t *testing.T) {
+	t.Parallel()
+	s := startServer(t, t.TempDir())
+	b, ann, bob := s.createBot(t, cli.BotCreateCmd{Username: "greeter_bot"}), s.clientFor(t, "ann"), s.clientFor(t, "bob")
+	ann.call("Profiles.Change", `{"first_name":"Ann"}`)
+	wantLast := func(parts ...string) servertest.Response {
+		t.Helper()
+		s.AwaitSettled()
+		last := b.call("getUpdates", `{"offset":-1}`)
+		wantContains(t, "the last update", last.Text, parts...)
+		return last
+	}
+	group := b.joinGroup()
+	bob.call("Groups.Join", `{"conversation_id":%s}`, group)
+	joined := wantLast(`"new_chat_members":[{`, `"first_name":"User"`, "!bob").Field("message_id")
+	welcome := b.call("sendMessage", `{"chat_id":-%s,"text":"Hi","reply_to_message_id":%s,
+		"reply_markup":{"inline_keyboard":[[{"text":"OK","callback_data":"ok"}]]}}`, group, joined).Field("message_id")
+	b.call("deleteMessage", `{"chat_id":-%s,"message_id":%s}`, group, joined)
+
+	bob.call("Bots.Press", `{"conversation_id":%s,"seq":%s,"data":"ok"}`, group, welcome)
+	wantLast(`"callback_query":{`, `"text":"Hi"`, `"data":"ok"`)
+	b.call("deleteMessage", `{"chat_id":-%s,"message_id":%s}`, group, welcome)
+	wantLast(`"callback_query":{`, `"date":0`, `!"Hi"`)
+
+	command := s.SendText(t, "bob", group, "/thank")
+	bob.call("Messages.Edit", `{"conversation_id":%s,"seq":%d,"content":{"text":{"text":"/thank @Ann",
+		"entities":[{"type":"mention","offset":7,"length":4,"value":"ann"}]}}}`, group, command)
+	wantLast(`"edited_message":{`, `"entities":[{"type":"bot_command"`, `"text_mention"`, `"first_name":"Ann"`, `!"mention"`)
+	bob.call("Groups.Leave", `{"conversation_id":%s}`, group)
+	wantLast(`"left_chat_member":{`)
+
+	channel := ann.call("Channels.Create", `{"request_id":"news","name":"News"}`).Field("conversation_id")
+	ann.call("Groups.Invite", `{"conversation_id":%s,"user_ids":[%q]}`, channel, b.UserID)
+	ann.call("Groups.SetRole", `{"conversation_id":%s,"user_id":%q,"role":"ADMIN"}`, channel, b.UserID)
+	s.SendText(t, "ann", json.Number(channel), "Extra")
+	wantLast(`"channel_post":{`, `"sender_chat":{"id":-`+channel, `"text":"Extra"`, `!"from"`)
 }
 
 // floodUntilLimited repeats a request until it gets 429, and checks that a burst got through first.

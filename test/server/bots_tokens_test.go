@@ -37,21 +37,16 @@ func TestBotTokens_OwnerManagesBot(t *testing.T) {
 	b.Token = token
 	b.call("getMe", "")
 
-	sanction := func(user string, kind pb.Sanction_Kind) entity.Caller {
-		caller := entity.UserCaller(s.Tenants.Named("demo").Number, user, "")
-		_, err := s.CallAs(caller, "Sanctions.Impose", &pb.ImposeSanctionRequest{Sanction: &pb.Sanction{Kind: kind, CaseId: 1, Automated: true}})
-		must(t, err)
-		return caller
-	}
-	suspended := sanction(b.UserID, pb.Sanction_SUSPENDED)
+	key := s.runKey(t, httpapi.KeysRequest{Create: "shop", Scopes: []string{"write", "moderate"}}, "")
+	s.Post(t, "Users.Suspend", fmt.Sprintf(`{"user_id":%q,"reason":"spam"}`, b.UserID), bearer(key)...).Want(t, 200, "")
 	b.wantUnauthorized()
-	_, err := s.CallAs(suspended, "Sanctions.MarkLifted", &pb.MarkSanctionLiftedRequest{ClosedCaseId: 1})
-	must(t, err)
+	s.Post(t, "Users.Reinstate", fmt.Sprintf(`{"user_id":%q}`, b.UserID), bearer(key)...).Want(t, 200, "")
 	b.call("getMe", "")
 
-	sanction("eve", pb.Sanction_LIMITED)
+	limit := &pb.ImposeSanctionRequest{Sanction: &pb.Sanction{Kind: pb.Sanction_LIMITED, CaseId: 1, Automated: true}}
+	_, err := s.CallAs(entity.UserCaller(s.Tenants.Named("demo").Number, "eve", ""), "Sanctions.Impose", limit)
+	must(t, err)
 	s.Post(t, "BotTokens.CreateBot", `{"username":"spam_bot"}`, bearer(s.DeviceToken(t, "eve", "laptop", 0))...).Want(t, 403, "account_limited")
-	key := s.runKey(t, httpapi.KeysRequest{Create: "shop", Scopes: []string{"write"}}, "")
 	s.Post(t, "BotTokens.Rotate", fmt.Sprintf(`{"bot_id":%q}`, b.UserID), bearer(key, "ann")...).Want(t, 403, "insufficient_scope")
 }
 
@@ -107,5 +102,7 @@ func TestBotTokens_GuessesAreLimitedAndNeverLogged(t *testing.T) {
 
 	_, secret, _ := strings.Cut(prefix, ":")
 	wantContains(t, "the log", string(servertest.ReadFile(t, log.Name())), "bot_api", "!"+secret)
-	httpClient{t: t, url: "http://" + s.InternalPort.Addr().String()}.request("GET", "/metrics", nil).Want(t, 200, "kith_bot_api_calls_total").WantNot(t, secret)
+	metrics, err := s.Metrics.Gather()
+	must(t, err)
+	wantContains(t, "the metrics", fmt.Sprint(metrics), "kith_bot_api_calls_total", "!"+secret)
 }

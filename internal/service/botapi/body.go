@@ -70,7 +70,7 @@ func (f *form) readHTTP(x *httpapi.Exchange) error {
 		if err := f.read(string(req.Header.ContentType()), body); err != nil {
 			return bodyError(cmp.Or(body.err, err))
 		}
-		if _, err := io.Copy(io.Discard, body); err != nil { // The connection's next request follows the body.
+		if _, err := io.Copy(io.Discard, body); err != nil { // Otherwise the connection cannot be reused.
 			return bodyError(err)
 		}
 		_ = req.CloseBodyStream() // Cannot fail once the body is fully read.
@@ -200,7 +200,7 @@ type httpBody struct {
 	form  *form
 	began time.Time
 	bytes int64
-	ended bool  // fasthttp would read into the next request after the end of a chunked body
+	ended bool  // fasthttp would block on a read after the end of a chunked body
 	err   error // the first error other than io.EOF
 }
 

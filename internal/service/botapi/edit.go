@@ -72,8 +72,8 @@ func editMessageReplyMarkup(r *request, p *editParams) (any, error) { return r.e
 
 func deleteMessage(r *request, p *messageParams) (bool, error) {
 	chat, seq, err := r.resolveMessage(*p)
-	if err != nil {
-		return false, err
+	if err != nil || isMemberMessage(p.MessageID) {
+		return true, err
 	}
 	revoked, err := call[*pb.RevokeResponse](r, &pb.RevokeRequest{ConversationId: chat.conversation, Seq: seq})
 	if isMessageMissing(err) || err == nil && revoked.Seq == 0 {

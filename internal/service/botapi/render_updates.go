@@ -94,6 +94,14 @@ func renderMessageUpdate(v *view, u *pb.BotUpdate) (*Update, error) {
 	return &Update{Message: m}, nil
 }
 
+// Joins and leaves are not messages in Kith, but bots routinely reply to them and delete them. They get IDs
+// from a range above all seqs that fits an int32, so that neither fails.
+const firstMemberMessageID, memberMessageIDs = 2_000_000_000, 100_000_000
+
+func isMemberMessage(id int64) bool {
+	return id >= firstMemberMessageID && id < firstMemberMessageID+memberMessageIDs
+}
+
 // serviceMessage returns a message without content from the user who caused an update.
 func (v *view) serviceMessage(u *pb.BotUpdate) *Message {
 	chat := v.chat(u.ConversationId)
@@ -121,6 +129,7 @@ func renderMembersUpdate(v *view, u *pb.BotUpdate) (*Update, error) {
 	default:
 		m.LeftChatMember = members[0]
 	}
+	m.MessageID = firstMemberMessageID + int64(u.Id%memberMessageIDs)
 	return &Update{Message: m}, nil
 }
 

@@ -73,7 +73,7 @@ func (r *request) prepareSend(p *sendParams) (o *outgoing, err error) {
 }
 
 func (o *outgoing) setReply(p *replyParameters) error {
-	if p.MessageID <= 0 {
+	if p.MessageID <= 0 || isMemberMessage(p.MessageID) {
 		return nil
 	}
 	if p.ChatID != "" && p.ChatID != "0" {
