@@ -35,7 +35,7 @@ func create(tx *entity.Tx, req *pb.CreateUserRequest) (*pb.CreateUserResponse, e
 // users have referred to the ID.
 func existing(v entity.Viewer, id string) (*pb.Account, error) {
 	account := user.Accounts.Edit(v)
-	if account.CreatedAt == 0 {
+	if account.CreatedAt == 0 && !user.Bots.Has(v) {
 		return nil, user.ErrNotFound.With(id)
 	}
 	return account, user.RequireKnown(v, id)
