@@ -49,6 +49,7 @@ func (DevCmd) Help() string {
 		"Runs a server with simulated users who chat with each other and reply to your messages. Each one has its own " +
 		"connection and uses the public API. The simulation pauses while no real user is online. Press Ctrl-C to stop.\n\n" +
 		demo.StaffHint + "\n\n" +
+		"Try the bots @ferry_bot, which has buttons and inline mode, and @shop_bot, which accepts fake payments.\n\n" +
 		"If you turn on people nearby, simulated users appear around you. If you turn on crossed paths, the demo also " +
 		"simulates your phone's Bluetooth.\n\n" +
 		"Unless you pass --model or configure an assistant, the server includes Echo, a fake assistant that only " +

@@ -59,6 +59,7 @@ func TestDemo_IsPopulatedOnce(t *testing.T) {
 					t.Errorf("%s%s has %d events, and had %d before the town was opened again", d.Peer, d.Info.Name, d.State.Head, heads[d.ConversationId])
 				}
 			}
+			checkDemoBots(t, ctx, s, built)
 			continue
 		}
 		if len(list.Dialogs) < 10 || list.Totals.Unread == 0 || list.Totals.Mentions == 0 {

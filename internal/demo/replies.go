@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"kith/actors/entity"
 	"kith/actors/pb"
 )
 
@@ -36,11 +37,11 @@ func (t *Town) listen(p *resident, channel string, e *pb.Event) {
 	}
 }
 
-// isVisitor reports whether user is a real person rather than a simulated resident. Any user missing from
-// the script is a visitor.
+// isVisitor reports whether user is a real person rather than a simulated resident or a bot. Any other
+// user missing from the script is a visitor.
 func (t *Town) isVisitor(user string) bool {
 	p := t.people[user]
-	return user != "" && (p == nil || p.Visitor)
+	return user != "" && !entity.IsBot(user) && (p == nil || p.Visitor)
 }
 
 // replyJob is a reply that a resident is about to send.

@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/go-telegram/bot"
 	"google.golang.org/protobuf/proto"
 
 	"kith/actors/pb"
@@ -41,7 +42,7 @@ type Config struct {
 	// time.Now and 1.
 	Now   func() time.Time
 	Clock float64
-	// OnError, if set, is called when a resident's action fails. The town keeps running.
+	// OnError, if set, is called when a resident's or bot's action fails, possibly concurrently. The town keeps running.
 	OnError func(error)
 }
 
@@ -55,6 +56,7 @@ type Town struct {
 	chats     []*chat
 	tribes    []*chat
 	mainGroup *chat
+	bots      []*bot.Bot
 	schedule  schedule
 	inbox     chan visitorMessage
 
@@ -117,9 +119,11 @@ func Open(ctx context.Context, cfg Config) (*Town, error) {
 	return t, nil
 }
 
-// Run simulates the residents until ctx is canceled.
+// Run simulates the residents and runs the bots until ctx is canceled.
 func (t *Town) Run(ctx context.Context) {
 	defer t.close()
+	waitForBots := t.startBots(ctx)
+	defer waitForBots()
 	t.seen = time.Now() // Start awake, since a visitor is likely to connect soon.
 	t.report(ctx, t.openDevices(ctx))
 	t.after(0, t.watch)

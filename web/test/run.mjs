@@ -28,6 +28,7 @@ import './messaging.test.mjs';
 import './formatting.test.mjs';
 import './drafts.test.mjs';
 import './data.test.mjs';
+import './bots.test.mjs';
 import './cards.test.mjs';
 import './chats.test.mjs';
 import './folders.test.mjs';

@@ -9,6 +9,7 @@ import { Cluster } from './cluster.mjs';
 import { sampleVideo, sampleImage, sampleAudio, upload } from './samples.mjs';
 import { showAccountCases } from './screenshots-account-cases.mjs';
 import { showAudit } from './screenshots-audit.mjs';
+import { showBots } from './screenshots-bots.mjs';
 import { showEncryption } from './screenshots-encryption.mjs';
 import { Server } from './server.mjs';
 import { shared, until, Fixture } from './fixture.mjs';
@@ -1152,6 +1153,7 @@ await shared.start();
 try {
   if (only.test('account-cases')) await showAccountCases(folder, views);
   if (only.test('audit')) await showAudit(folder, views);
+  if (only.test('bots')) await showBots(folder, views);
   if (only.test('console-cluster')) await showCluster();
   if (only.test('encryption')) await showEncryption(folder, views);
   const fixture = new Fixture();

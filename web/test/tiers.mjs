@@ -8,6 +8,7 @@ const smokeTests = {
   accounts: 'an account with a password is linked to another service',
   albums: 'two people fill an album',
   assistant: 'somebody agrees, lets an assistant read a chat',
+  bots: 'bots: a user creates a bot',
   cases: 'cases: a moderator clears the queue',
   catchup: 'what was missed is quoted with its reasons',
   console: 'in the console an operator',

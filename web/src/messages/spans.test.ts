@@ -4,7 +4,7 @@ import bareLinkCases from '../../../actors/conversation/testdata/bare_links.json
 import linkCases from '../../../internal/service/publicpages/testdata/links.json';
 import type { TextEntity } from '../api/types.gen.ts';
 import { commonTLDs } from './links.ts';
-import { hostOf, matchesHost, spansOf, type Span } from './spans.ts';
+import { flatten, hostOf, matchesHost, spansOf, type Span } from './spans.ts';
 
 /** drawn writes parts as tags, to see what is in what. */
 function drawn(text: string, entities: TextEntity[] = []): string {
@@ -86,4 +86,14 @@ describe('a link', () => {
   });
   it('is no address of a person and no other scheme', () =>
     expect(links('ann@www.a.b javascript:alert(1) xhttps://a.b https://...')).toEqual([]));
+});
+
+it('detects bot commands only on request, and not in paths, links or code', () => {
+  const text = '/code /help, (/buy@shop_bot) 1/2 и/or /usr/bin </b> https://example.com/?a=/b';
+  const commands = (wanted: boolean) =>
+    flatten(spansOf({ text, entities: [{ type: 'code', length: 5 }] }, wanted))
+      .filter((s) => s.type === 'command')
+      .map((s) => text.slice(s.from, s.to));
+  expect(commands(true)).toEqual(['/help', '/buy@shop_bot']);
+  expect(commands(false)).toEqual([]);
 });
