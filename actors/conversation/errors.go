@@ -162,6 +162,11 @@ var (
 		"the user has blocked this bot")
 	errBotRequiresChat = entity.DefineError(entity.Invalid, "bot_requires_chat",
 		"bots can be added only to groups and channels")
+	errInlineRequiresChat = entity.DefineError(entity.Invalid, "inline_requires_chat",
+		"inline bots cannot be used in posts or comments")
+	// ErrInlineResultExpired is also returned for a forged or modified result.
+	ErrInlineResultExpired = entity.DefineError(entity.Expired, "inline_result_expired",
+		"this result is no longer valid; ask the bot again")
 	errTooManyBotsInChat = entity.DefineError(entity.TooLarge, "too_many_bots_in_chat",
 		"a chat can have at most {limit} bots")
 	errKeyboardTooLarge = entity.DefineError(entity.TooLarge, "keyboard_too_large",

@@ -42,7 +42,7 @@ func viaSignature(v entity.Viewer, content *pb.Content, via *pb.ViaBot) []byte {
 // RequireInlineSupport returns an error unless this conversation is an unencrypted chat.
 func RequireInlineSupport(v entity.Viewer) error {
 	if HasPerReaderVisibility(v) {
-		return errBotRequiresChat
+		return errInlineRequiresChat
 	}
 	return RequireUnencrypted(v)
 }

@@ -152,8 +152,14 @@ func (tx *Tx) AsAssistant(userID string, do func()) {
 	if !IsAssistant(userID) {
 		panic("entity: AsAssistant requires an assistant's user id")
 	}
+	tx.As(tx.Person(userID), do)
+}
+
+// As runs do with another caller, whose rights apply and who is the author of events. The handler must first
+// check that the real caller may act for them.
+func (tx *Tx) As(other Caller, do func()) {
 	caller := tx.caller
 	defer func() { tx.caller = caller }()
-	tx.caller = tx.Person(userID)
+	tx.caller = other
 	do()
 }

@@ -10,6 +10,7 @@ import (
 	"kith/actors/feature/audit"
 	"kith/actors/feature/automod"
 	"kith/actors/feature/backend"
+	"kith/actors/feature/botdrafts"
 	"kith/actors/feature/bots"
 	"kith/actors/feature/botupdates"
 	"kith/actors/feature/browsing"
@@ -32,6 +33,7 @@ import (
 	"kith/actors/feature/friends"
 	"kith/actors/feature/groups"
 	"kith/actors/feature/guardians"
+	"kith/actors/feature/inline"
 	"kith/actors/feature/keys"
 	"kith/actors/feature/live"
 	"kith/actors/feature/marks"
@@ -145,5 +147,7 @@ var All = []entity.Feature{
 	assistants.Feature,
 	automod.Feature,
 	bots.Feature,
+	botdrafts.Feature,
+	inline.Feature,
 	botupdates.Feature,
 }

@@ -76,7 +76,7 @@ func (d *driver) next() *entity.Call {
 		{300, d.planServiceMessage}, {50, d.planQuestion}, {300, d.planAppeal}, {1, d.planAnswer}, {60, d.planModelRead},
 		{200, d.planEncryptedGroup}, {200, d.planMailbox}, {300, d.planChannel},
 		{300, d.planSupportCase}, {600, d.planAgeCase}, {600, d.planSpam}, {60, d.planSpamDecision},
-		{500, d.planBotChat},
+		{500, d.planBotChat}, {600, d.planInlineQuery},
 	} {
 		if len(d.planned) == 0 && d.oneIn(scenario.once) {
 			scenario.plan()

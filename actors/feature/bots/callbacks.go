@@ -34,9 +34,11 @@ func press(tx *entity.Tx, req *pb.PressButtonRequest) (*pb.PressButtonResponse, 
 		return nil, err
 	}
 	id := user.NewBotQuery(tx, pb.BotUpdate_CALLBACK_QUERY, bot.Number, req.RequestId)
-	conversation.NotifyBot(tx, bot.Number, &pb.BotUpdate{
-		Kind: pb.BotUpdate_CALLBACK_QUERY, Seq: req.Seq, User: tx.Caller().Number, QueryId: id, CallbackData: req.Data,
-	})
+	update := &pb.BotUpdate{Kind: pb.BotUpdate_CALLBACK_QUERY, Seq: req.Seq, User: tx.Caller().Number, QueryId: id, CallbackData: req.Data}
+	if sent.ViaBot != "" {
+		update.Seq, update.InlineMessageId = 0, conversation.InlineMessageID(tx, bot.Number, req.Seq)
+	}
+	conversation.NotifyBot(tx, bot.Number, update)
 	return &pb.PressButtonResponse{QueryId: id}, nil
 }
 

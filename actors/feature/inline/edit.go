@@ -66,3 +66,13 @@ func editAsAuthor(tx *entity.Tx, req *pb.EditInlineMessageRequest, message *enti
 	}
 	return seq, err
 }
+
+// mayWrite reports whether the caller could send a message now. It checks sanctions itself, because the
+// caller did not pass through the gateway.
+func mayWrite(tx *entity.Tx) bool {
+	if _, err := conversation.RequireSender(tx); err != nil || tx.Caller().IsTenant() {
+		return err == nil
+	}
+	status, err := user.QueryStatus(tx, tx.Caller().User)
+	return err == nil && !status.Suspended && (!status.Limited || trust.RequirePrivate(tx) == nil)
+}

@@ -52,16 +52,24 @@ func send(tx *entity.Tx, req *pb.SendRequest) (*pb.SendResponse, error) {
 	if err != nil {
 		return nil, err
 	}
-	markup, err := conversation.AcceptMarkup(tx, req.Markup, tx.Caller().User)
+	markup, err := acceptKeyboard(tx, req)
 	if err != nil {
 		return nil, err
 	}
-	message := &pb.MessageSent{Content: content, Markup: markup, System: tx.Caller().IsTenant(), Silent: req.Silent}
+	message := &pb.MessageSent{Content: content, Markup: markup, ViaBot: req.Via.GetBotId(), System: tx.Caller().IsTenant(), Silent: req.Silent}
 	if err := reply(tx, message, req.Reply); err != nil {
 		return nil, err
 	}
 	seq, err := conversation.Publish(tx, message, req.Readers)
 	return &pb.SendResponse{Seq: seq, At: tx.Now().UnixMilli()}, err
+}
+
+// acceptKeyboard returns the keyboard of a bot's message. For an inline result, it also verifies the signature.
+func acceptKeyboard(tx *entity.Tx, req *pb.SendRequest) (*pb.ReplyMarkup, error) {
+	if req.Via != nil {
+		return conversation.AcceptViaBot(tx, req.Content, req.Via)
+	}
+	return conversation.AcceptMarkup(tx, req.Markup, tx.Caller().User)
 }
 
 // reply validates to and sets the reply fields of message.

@@ -38,7 +38,8 @@ func set(tx *entity.Tx, req *pb.SetPreviewRequest) (*pb.SetPreviewResponse, erro
 		return nil, err
 	case sent.Revoked:
 		return nil, conversation.ErrRevoked.With(req.Seq)
-	case !conversation.IsAuthor(tx, message), sent.System, sent.Forwarded != nil, sent.Content.GetText() == nil, !conversation.Sendable(tx, sent.Content):
+	case !conversation.IsAuthor(tx, message), sent.System, sent.Forwarded != nil, sent.ViaBot != "",
+		sent.Content.GetText() == nil, !conversation.Sendable(tx, sent.Content):
 		return nil, errLinkPreviewNotChangeable
 	case req.Preview != nil && tx.Now().Sub(tx.EventTime(message)) > attachWindow && tx.Now().Sub(time.UnixMilli(sent.EditedAt)) > attachWindow:
 		return nil, errLinkPreviewTooLate

@@ -2,9 +2,7 @@ package search
 
 import (
 	"cmp"
-	"math"
 	"slices"
-	"time"
 
 	"kith/actors/conversation"
 	"kith/actors/entity"
@@ -17,26 +15,19 @@ import (
 // message, and would build a profile of the user's closest contacts. Only opt-outs are stored.
 
 const (
-	// ratingDecay is the time over which a message's weight decays to 1/e. It matches Telegram.
-	ratingDecay = 28 * 24 * time.Hour
-	// ratingHorizon is the age beyond which messages are ignored. Their weight would be under 2%.
-	ratingHorizon = 4 * ratingDecay
 	// ratedBlocks limits rating to about the last 16,000 events of a conversation.
 	ratedBlocks = 64
 	// maxFrequent is the maximum length of each list. It matches Telegram.
 	maxFrequent = 30
 )
 
-var (
-	settings  = entity.OneRow[pb.FrequentSetting]()
-	forgotten = entity.TableBy[pb.FrequentForgottenKey]()
-)
+var forgotten = entity.TableBy[pb.FrequentForgottenKey]()
 
 func frequent(v *entity.View, _ *pb.FrequentRequest) (*pb.FrequentResponse, error) {
 	if err := user.RequireSelf(v); err != nil {
 		return nil, err
 	}
-	setting, _ := settings.Get(v)
+	setting, _ := user.FrequentSettings.Get(v)
 	resp := &pb.FrequentResponse{Off: setting.GetOff()}
 	if resp.Off {
 		return resp, nil
@@ -46,7 +37,7 @@ func frequent(v *entity.View, _ *pb.FrequentRequest) (*pb.FrequentResponse, erro
 	reqs := make([]*pb.RateDialogRequest, len(ids))
 	for i, id := range ids {
 		reset, _ := forgotten.Get(v, pb.FrequentForgottenKey{Conversation: id})
-		since := max(v.Now().Add(-ratingHorizon).UnixMilli(), setting.GetSince(), reset.GetSince())
+		since := max(v.Now().Add(-user.RatingHorizon).UnixMilli(), setting.GetSince(), reset.GetSince())
 		reqs[i] = &pb.RateDialogRequest{ConversationId: id, CountsFrom: since}
 	}
 	for i, answer := range entity.AskAll[*pb.RateDialogResponse](v, reqs) {
@@ -91,7 +82,7 @@ func rate(v *entity.View, req *pb.RateDialogRequest) (*pb.RateDialogResponse, er
 		if e == nil || v.EventTime(e).UnixMilli() < req.CountsFrom {
 			break
 		}
-		resp.Rating += float64(many) * math.Exp(-v.Now().Sub(v.EventTime(e)).Hours()/ratingDecay.Hours())
+		resp.Rating += float64(many) * user.RatingWeight(v.Now().Sub(v.EventTime(e)))
 	}
 	return resp, nil
 }
@@ -100,12 +91,12 @@ func setFrequent(tx *entity.Tx, req *pb.SetFrequentRequest) (*pb.SetFrequentResp
 	if err := user.Claim(tx, tx.Caller().User); err != nil {
 		return nil, err
 	}
-	switch old, _ := settings.Get(tx); {
+	switch old, _ := user.FrequentSettings.Get(tx); {
 	case req.On != old.GetOff(): // Nothing changes.
 	case req.On:
-		settings.Put(tx, &pb.FrequentSetting{Since: tx.Now().UnixMilli()})
+		user.FrequentSettings.Put(tx, &pb.FrequentSetting{Since: tx.Now().UnixMilli()})
 	default:
-		settings.Put(tx, &pb.FrequentSetting{Off: true})
+		user.FrequentSettings.Put(tx, &pb.FrequentSetting{Off: true})
 		forgotten.DeleteAll(tx, nil)
 	}
 	return &pb.SetFrequentResponse{}, nil
@@ -118,8 +109,8 @@ func forgetFrequent(tx *entity.Tx, req *pb.ForgetFrequentRequest) (*pb.ForgetFre
 	if d, ok := user.Dialogs.Get(tx, pb.DialogKey{Conversation: req.ConversationId}); !ok || d.Left {
 		return nil, conversation.ErrNotFound
 	}
-	if setting, _ := settings.Get(tx); !setting.GetOff() {
-		row := &pb.FrequentForgotten{Since: tx.Now().UnixMilli() + 1, Until: tx.Now().Add(ratingHorizon).UnixMilli()}
+	if setting, _ := user.FrequentSettings.Get(tx); !setting.GetOff() {
+		row := &pb.FrequentForgotten{Since: tx.Now().UnixMilli() + 1, Until: tx.Now().Add(user.RatingHorizon).UnixMilli()}
 		forgotten.Put(tx, pb.FrequentForgottenKey{Conversation: req.ConversationId}, row)
 	}
 	return &pb.ForgetFrequentResponse{}, nil
