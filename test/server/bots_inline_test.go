@@ -128,13 +128,13 @@ func TestBotsInline_ResultTypes(t *testing.T) {
 
 	for result, want := range map[string]string{
 		`"type":"photo","photo_url":"URL","thumbnail_url":"URL","caption":"*Sea*","parse_mode":"Markdown"`: `"caption":"Sea"`,
-		`"type":"photo","photo_file_id":"FILE"`: `"image":{"media":{"ref":"kith-`,
-		`"type":"sticker","sticker_file_id":"FILE"`: `"sticker":{"media":{"ref":"kith-`,
-		`"type":"gif","gif_url":"URL"`: `"animation":true`,
-		`"type":"document","document_url":"URL/sea.jpg"`: `"name":"sea.jpg"`,
-		`"type":"audio","audio_url":"URL","performer":"Waves"`: `"performer":"Waves"`,
-		`"type":"venue","latitude":51.5,"longitude":0,"title":"Pier","address":"1 Quay"`: `"name":"Pier, 1 Quay"`,
-		`"type":"contact","phone_number":"+442079460123","first_name":"Dee"`: `"contact":{"name":"Dee"`,
+		`"type":"photo","photo_file_id":"FILE"`:                                                 `"image":{"media":{"ref":"kith-`,
+		`"type":"sticker","sticker_file_id":"FILE"`:                                             `"sticker":{"media":{"ref":"kith-`,
+		`"type":"gif","gif_url":"URL"`:                                                          `"animation":true`,
+		`"type":"document","document_url":"URL/sea.jpg"`:                                        `"name":"sea.jpg"`,
+		`"type":"audio","audio_url":"URL","performer":"Waves"`:                                  `"performer":"Waves"`,
+		`"type":"venue","latitude":51.5,"longitude":0,"title":"Pier","address":"1 Quay"`:        `"name":"Pier, 1 Quay"`,
+		`"type":"contact","phone_number":"+442079460123","first_name":"Dee"`:                    `"contact":{"name":"Dee"`,
 		`"type":"video","video_url":"URL","input_message_content":{"latitude":1,"longitude":2}`: `"longitude":2`,
 	} {
 		before := fetches.Load()
@@ -162,12 +162,12 @@ func TestBotsInline_BadAnswers(t *testing.T) {
 
 	const article = `{"type":"article","id":"1","input_message_content":{"message_text":"Otters"}}`
 	for results, want := range map[string]string{
-		article + "," + article: "RESULT_ID_DUPLICATE",
-		strings.Repeat(article+",", 50) + article: "RESULTS_TOO_MUCH",
+		article + "," + article:                                          "RESULT_ID_DUPLICATE",
+		strings.Repeat(article+",", 50) + article:                        "RESULTS_TOO_MUCH",
 		strings.Replace(article, "Otters", strings.Repeat("a", 4097), 1): "message is too long",
-		`{"type":"article","id":"1"}`: "input_message_content is required",
-		`{"type":"game","id":"1"}`: "is not supported",
-		`{"type":"photo","id":"1","photo_file_id":"forged"}`: "wrong file identifier",
+		`{"type":"article","id":"1"}`:                                    "input_message_content is required",
+		`{"type":"game","id":"1"}`:                                       "is not supported",
+		`{"type":"photo","id":"1","photo_file_id":"forged"}`:             "wrong file identifier",
 	} {
 		c.bot.tryCall("answerInlineQuery", `{"inline_query_id":%q,"results":[%s]}`, id, results).Want(t, 400, want)
 	}

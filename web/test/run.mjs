@@ -42,6 +42,7 @@ import './push.test.mjs';
 import './rights.test.mjs';
 import './rooms.test.mjs';
 import './stickers.test.mjs';
+import './inline.test.mjs';
 import './text.test.mjs';
 import './accessibility.test.mjs';
 import './message-actions.test.mjs';

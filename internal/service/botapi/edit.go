@@ -18,12 +18,12 @@ type editParams struct {
 // edit replaces a message's keyboard, and its content with the result of change. If change is nil, the
 // content stays. change must not modify old.
 func (r *request) edit(p *editParams, change func(old *pb.Content) (*pb.Content, error)) (any, error) {
-	if p.InlineMessageID != "" {
-		return nil, unsupported("inline_message_id")
-	}
 	markup, err := p.ReplyMarkup.nativeInline()
 	if err != nil {
 		return nil, err
+	}
+	if p.InlineMessageID != "" {
+		return r.editInline(p.InlineMessageID, markup, change)
 	}
 	chat, seq, err := r.resolveMessage(p.messageParams)
 	if err != nil {

@@ -96,10 +96,16 @@ var errorsByReason = map[string]*apiError{
 
 	// Chat members.
 
-	// Inline mode.
-
 	// Payments.
 }
+
+// Errors that users can receive.
+var (
+	errInlineQueryUnanswered = entity.DefineError(entity.Expired, "inline_query_unanswered",
+		"the bot did not answer; try again")
+	errInlineFileUnavailable = entity.DefineError(entity.NotFound, "inline_file_unavailable",
+		"the bot's file could not be loaded; choose another result")
+)
 
 // translateError returns any error in Telegram's format.
 func translateError(err error) *apiError {

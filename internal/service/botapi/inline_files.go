@@ -110,6 +110,9 @@ func (r *request) loadFile(to *spool, ref string, parse func(string) (fileID, er
 	if err != nil {
 		return nil, err
 	}
+	if id.size != files.Original && f.Kind != pb.FileMetadata_IMAGE { // Only images have smaller versions.
+		return nil, errFileUnavailable
+	}
 	content, err := to.add(io.NewSectionReader(f.ReaderAt(), 0, f.Bytes))
 	return &upload{SectionReader: content, name: f.Name}, err
 }

@@ -142,4 +142,6 @@ func (p *placeOrContact) content() (*pb.Content, error) {
 	return nil, unsupported("inline content other than a text, file, location, venue or contact")
 }
 
-func (p *placeOrContact) contactName() string { return strings.TrimSpace(p.FirstName + " " + p.LastName) }
+func (p *placeOrContact) contactName() string {
+	return strings.TrimSpace(p.FirstName + " " + p.LastName)
+}

@@ -28,6 +28,8 @@ func listMethods() []*method {
 		// Chats and their members.
 
 		// Inline mode and drafts.
+		newMethod("answerInlineQuery", answerInlineQuery),
+		newMethod("sendMessageDraft", sendMessageDraft),
 
 		// Payments.
 	}

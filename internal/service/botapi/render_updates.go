@@ -28,6 +28,7 @@ var updateRenderers = map[pb.BotUpdate_Kind]updateRenderer{
 	// Chat members.
 
 	// Inline mode.
+	pb.BotUpdate_INLINE_QUERY: renderInlineQuery,
 
 	// Payments.
 }
@@ -128,6 +129,9 @@ func renderCallbackQuery(v *view, u *pb.BotUpdate) (*Update, error) {
 	q := &CallbackQuery{ID: u.QueryId, From: v.user(u.User), Data: u.CallbackData, ChatInstance: chatInstance(v.r.bot, u.ConversationId)}
 	if q.From == nil {
 		return nil, nil
+	}
+	if q.InlineMessageID = u.InlineMessageId; q.InlineMessageID != "" {
+		return &Update{CallbackQuery: q}, nil
 	}
 	q.Message = v.message(u.ConversationId, u.Seq, 0)
 	if chat := v.chat(u.ConversationId); q.Message == nil && chat != nil {

@@ -17,6 +17,7 @@ type Update struct {
 	// Chat members.
 
 	// Inline mode.
+	InlineQuery *InlineQuery `json:"inline_query,omitempty"`
 
 	// Payments.
 }

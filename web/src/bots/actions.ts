@@ -15,6 +15,10 @@ export async function activate(button: KeyboardButton, dialog: Dialog, message: 
   if (button.copy_text) return copy(button.text!, button.copy_text);
   if (dialog.visitor) throw new Error(strings.joinFirst);
   if (button.callback_data) return press(dialog.conversation_id!, message, button.callback_data);
+  if ((button.switch_inline_query ?? button.switch_inline_query_current_chat) !== undefined) {
+    const { switchInline } = await import('../inline/switch.tsx');
+    return switchInline(dialog.conversation_id!, message.body.markup!.bot_id!, button);
+  }
 }
 
 async function copy(label: string, text: string) {

@@ -162,6 +162,7 @@ export const en = {
   generated: 'AI-generated',
   noAnswer: 'No answer',
   forwarded: 'Forwarded',
+  viaBot: (bot: string) => `via @${bot}`,
   forwardedFrom: (name: string) => `Forwarded from ${name}`,
   reacted: (emoji: string, n: number) => `${emoji}, ${n}`,
   reactWith: (emoji: string) => `React with ${emoji}`,

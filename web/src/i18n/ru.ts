@@ -160,6 +160,7 @@ export const ru: Text = {
   generated: 'создано ИИ',
   noAnswer: 'Ответа нет',
   forwarded: 'Переслано',
+  viaBot: (bot) => `через @${bot}`,
   forwardedFrom: (name) => `Переслано от ${name}`,
   reacted: (emoji, n) => `${emoji}, ${n}`,
   reactWith: (emoji) => `Реакция ${emoji}`,

@@ -153,6 +153,7 @@ export const zh: Text = {
   generated: 'AI 生成',
   noAnswer: '没有回答',
   forwarded: '转发',
+  viaBot: (bot) => `通过 @${bot}`,
   forwardedFrom: (name) => `转发自${name}`,
   reacted: (emoji, n) => `${emoji}，${n}`,
   reactWith: (emoji) => `回应 ${emoji}`,

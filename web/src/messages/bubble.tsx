@@ -3,7 +3,7 @@
 import { connected as online } from '../api/socket.ts';
 import type { LocalMessage } from '../encryption/engine/api.ts';
 import { loadChatScreens } from '../encryption/entry.tsx';
-import { hasPosts, isService, type Dialog } from '../store/dialog.ts';
+import { botUsername, hasPosts, isService, type Dialog } from '../store/dialog.ts';
 import type { Message } from '../store/log.ts';
 import { find } from '../store/log.ts';
 import { resend, discard, pending, uploading, type OutboxItem } from '../store/outbox.ts';
@@ -102,6 +102,7 @@ export function Bubble({ dialog: d, message, named, read }: BubbleProps) {
       {body.forwarded && (
         <span class="from">{body.forwarded.by ? t.forwardedFrom(nameOf(person(body.forwarded.by))) : t.forwarded}</span>
       )}
+      {body.via_bot && <span class="from">{t.viaBot(botUsername(body.via_bot))}</span>}
       {body.reply_to && <Quote conversation={conversation} message={body} />}
       {Generated ? (
         <Generated conversation={conversation} message={message} />

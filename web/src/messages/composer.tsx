@@ -20,7 +20,7 @@ import { Icon } from '../ui/icons.tsx';
 import { Lazy } from '../ui/lazy.tsx';
 import { t } from '../i18n/index.ts';
 import { attachMenu } from './attach-menu.ts';
-import { setDraft, draftIn, saveDraft, maxTextLength } from './drafts.ts';
+import { setDraft, draftIn, saveDraft, inlineQueryPattern, maxTextLength } from './drafts.ts';
 import { pickEmoji } from './pick-emoji.ts';
 import { previewText } from './preview.ts';
 import { asText, sameText, splitIntoMessages, replace, trimmed, applyInput, type RichText } from './entities.ts';
@@ -83,6 +83,7 @@ export const editable = (d: Dialog, { by, body, at }: Message) =>
   by === me.value &&
   (Boolean(body.content?.text) || takesCaption(body.content)) &&
   !body.forwarded &&
+  !body.via_bot &&
   !isPoll(body) &&
   (isSaved(d) || stillEditable(at));
 
@@ -125,7 +126,7 @@ export function Composer({ dialog: d, asks }: { dialog: Dialog; asks?: Assistant
   const written = begunIn(conversation);
   const { text, answers, edits } = written;
   const encrypted = isEncrypted(conversation); // Fetching a preview would reveal the link to the server.
-  const preview = useDraftPreview(conversation, asks || encrypted ? [] : draftLinks(written), edits);
+  const preview = useDraftPreview(conversation, asks || encrypted || inlineQueryPattern.test(text) ? [] : draftLinks(written), edits);
   useLayoutEffect(() => {
     grow(field.current!);
     if (caret.current !== undefined) field.current!.setSelectionRange(caret.current, caret.current);
@@ -197,6 +198,9 @@ export function Composer({ dialog: d, asks }: { dialog: Dialog; asks?: Assistant
         submit();
       }}
     >
+      {text[0] === '@' && !edits && !asks && !encrypted && (
+        <Lazy load={() => import('../inline/panel.tsx')} what="InlinePanel" props={{ conversation, text }} quiet />
+      )}
       <PreviewBar preview={preview} />
       {about && (
         <div class="about">

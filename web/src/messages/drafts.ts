@@ -12,6 +12,9 @@ import { updateDialog, dialog } from '../store/state.ts';
  */
 export const maxTextLength = 4096;
 
+/** Matches "@gif_bot cats". Such a draft is not synced, because the server must not store inline queries. */
+export const inlineQueryPattern = /^@(\w+bot) (.*)/is;
+
 const begun = perConversation<Draft | undefined>(undefined);
 const told = (conversation: number): Draft =>
   pending('Dialogs.SetDraft', conversation).at(-1)?.request ?? dialog(conversation)?.settings?.draft ?? {};
@@ -28,7 +31,7 @@ export function saveDraft(conversation: number) {
   const draft = here.value;
   if (!draft || !dialog(conversation)) return;
   const { text = '', entities, reply_seq } = draft;
-  if (text.length > maxTextLength) return;
+  if (text.length > maxTextLength || inlineQueryPattern.test(text)) return;
   const old = told(conversation);
   const show = () => updateDialog(conversation, (d) => ({ ...d, settings: { ...d.settings, draft } }));
   const done = () => {

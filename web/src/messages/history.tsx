@@ -5,7 +5,7 @@ import { useEffect, useLayoutEffect, useMemo, useRef } from 'preact/hooks';
 import { connected } from '../api/socket.ts';
 import { throttled } from '../api/throttle.ts';
 import type { Content } from '../api/types.gen.ts';
-import type { Dialog } from '../store/dialog.ts';
+import { isBot, type Dialog } from '../store/dialog.ts';
 import { messagesOf, type Log } from '../store/log.ts';
 import type { OutboxItem } from '../store/outbox.ts';
 import { pendingMessages } from '../store/pending-messages.ts';
@@ -16,6 +16,7 @@ import { refOf } from '../files/content.ts';
 import { useActivity } from '../groups/activity.ts';
 import { moveFocusSideways } from '../ui/keyboard.ts';
 import { Icon } from '../ui/icons.tsx';
+import { Lazy } from '../ui/lazy.tsx';
 import { modalCount } from '../ui/sheet.tsx';
 import { route } from '../route.ts';
 import { formatNumber, t } from '../i18n/index.ts';
@@ -72,6 +73,9 @@ export function History({ dialog: d, seq }: { dialog: Dialog; seq?: number }) {
         <ol class="log" data-protected={d.info?.protected || undefined}>
           <MessageGroups dialog={d} rows={rows} activity={activity} unsent={unsent} fresh={view.fresh} />
           {view.atNow() && <Answers dialog={d} rows={rows} />}
+          {view.atNow() && isBot(d.peer) && (
+            <Lazy load={() => import('../bots/draft.tsx')} what="BotDraft" props={{ dialog: d, rows }} quiet />
+          )}
         </ol>
       </div>
       {/* biome-ignore lint/a11y/useKeyWithClickEvents: handles events that bubble from its buttons */}

@@ -27,6 +27,7 @@ import {
 } from './rules.ts';
 import { guardian, Guardian, useWards, Wards } from '../legal/guardian.tsx';
 import { strings as ofRights } from '../legal/strings.ts';
+import { AllowedInlineBots } from '../inline/settings.tsx';
 import { FrequentSetting } from '../search/frequent.tsx';
 import { nameOf, person } from '../store/state.ts';
 import { strings } from './strings.ts';
@@ -87,6 +88,7 @@ export function Privacy() {
         )}
       </Rows>
       <FrequentSetting />
+      <AllowedInlineBots />
       <h2>{strings.beyond}</h2>
       <Rows>
         <PreviewSetting />

@@ -447,11 +447,12 @@ function settled(sent: OutboxItem, reply: unknown) {
   )
     return; // Comments and tribe posts are not cached in logs.
   const { seq, at } = reply as { seq: number; at: number };
-  const { reply: to, auto_delete_seconds } = (sent as OutboxItem<'Messages.Send'>).request;
+  const { reply: to, auto_delete_seconds, via } = (sent as OutboxItem<'Messages.Send'>).request;
   const there = log(conversation);
   const body: MessageSent = {
     content,
     ...(auto_delete_seconds && { auto_delete_seconds }),
+    ...(via && { via_bot: via.bot_id }),
     ...(to && { reply_to: to.seq, quote_offset: to.quote_offset, quote_length: to.quote_length }),
   };
   if (lacks(there.value, seq) && seq > (dialogs.value.get(conversation)!.state?.head ?? 0)) {

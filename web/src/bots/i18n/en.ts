@@ -2,6 +2,7 @@
 
 export const en = {
   noAnswer: 'The bot isn’t responding.',
+  thinking: 'Thinking…',
   joinFirst: 'Join this chat to use its buttons.',
   buttons: 'Bot buttons',
   commands: 'Bot commands',

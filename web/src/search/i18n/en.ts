@@ -38,7 +38,7 @@ export const en = {
   often: 'Frequent contacts',
   forget: (name: string) => `Don’t suggest ${name}`,
   suggest: 'Suggest frequent contacts',
-  suggestSays: 'Only you can see this list. Turning this off deletes it.',
+  suggestSays: 'Includes inline bots. Only you can see this list. Turning this off deletes it.',
 };
 
 export type Strings = typeof en;

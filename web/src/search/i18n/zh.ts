@@ -29,5 +29,5 @@ export const zh: Strings = {
   often: '常用联系人',
   forget: (name) => `不再推荐${name}`,
   suggest: '推荐常用联系人',
-  suggestSays: '仅自己可见，关闭后将清空列表。',
+  suggestSays: '包括内联机器人。仅自己可见，关闭后将清空列表。',
 };
