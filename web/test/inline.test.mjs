@@ -31,8 +31,8 @@ browserTest('a user allows an inline bot, sends a result, and revokes the consen
 
   // Ann sends the bot a photo, and sees its answer as a draft first.
   const { conversation_id } = await ann.call('Directs.Open', { user_id: bot.id });
-  const ref = await upload(ann, await sampleImage('harbour', 400, 300));
-  await ann.call('Messages.Send', { conversation_id, content: { image: { media: { ref } } } });
+  const media = await upload(ann, await sampleImage('cove', 400, 300));
+  await ann.call('Messages.Send', { conversation_id, content: { image: { media } } });
   const { chat, photo } = await bot.next('message');
   await ann.opens('Wiki');
   await until(1, async () => {

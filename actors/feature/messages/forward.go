@@ -81,7 +81,7 @@ func forward(tx *entity.Tx, req *pb.ForwardRequest) (*pb.ForwardResponse, error)
 		if !slices.Contains(named, whose.By) {
 			whose = &pb.Forwarded{At: whose.At, Ephemeral: whose.Ephemeral}
 		}
-		seq := conversation.Send(tx, &pb.MessageSent{Content: content, Forwarded: whose, Generated: m.Generated})
+		seq := conversation.Send(tx, &pb.MessageSent{Content: content, Forwarded: whose, Generated: m.Generated, Silent: req.Silent})
 		copiedFrom.Put(tx, pb.ForwardedFromKey{Seq: seq}, &pb.ForwardedFrom{ConversationId: m.ConversationId, Seq: m.Seq})
 		of := cmp.Or(taken[m.ConversationId], &pb.RecordCopiesRequest{})
 		of.Seqs, of.Copies = append(of.Seqs, m.Seq), append(of.Copies, &pb.ForwardedCopy{ConversationId: tx.Self().ID, Seq: seq})
@@ -196,7 +196,7 @@ func copyOf(v entity.Viewer, seq uint64, scope entity.ReadScope) (*pb.ForwardedM
 		Forwarded: &pb.Forwarded{By: message.By, At: message.At, Ephemeral: sent.AutoDeleteSeconds != 0},
 	}
 	if from, ok := copiedFrom.Get(v, pb.ForwardedFromKey{Seq: seq}); ok {
-		lent.ConversationId, lent.Seq, lent.Forwarded = from.ConversationId, from.Seq, sent.Forwarded
+		lent.ConversationId, lent.Seq, lent.Forwarded = from.ConversationId, from.Seq, cmp.Or(sent.Forwarded, lent.Forwarded)
 	}
 	if lent.Generated != nil {
 		lent.Generated.More = false // The full text is available only from the original.
@@ -273,9 +273,10 @@ func revokeCopies(tx *entity.Tx, req *pb.RevokeCopiesRequest) (*pb.RevokeCopiesR
 		case !req.OnlyName:
 			conversation.RevokeAsServer(tx, seq)
 		case conversation.MessageExists(tx, seq):
-			sent := tx.Event(seq).Body.(*pb.MessageSent).CloneVT()
-			sent.Forwarded.By = ""
-			tx.Rewrite(seq, sent)
+			if sent := tx.Event(seq).Body.(*pb.MessageSent).CloneVT(); sent.Forwarded != nil { // nil for reused files
+				sent.Forwarded.By = ""
+				tx.Rewrite(seq, sent)
+			}
 		}
 	}
 	return &pb.RevokeCopiesResponse{}, nil

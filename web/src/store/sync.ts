@@ -452,7 +452,7 @@ function settled(sent: OutboxItem, reply: unknown) {
   const body: MessageSent = {
     content,
     ...(auto_delete_seconds && { auto_delete_seconds }),
-    ...(via && { via_bot: via.bot_id }),
+    ...(via && { via_bot: via.bot_id, markup: { ...via.markup, bot_id: via.bot_id } }),
     ...(to && { reply_to: to.seq, quote_offset: to.quote_offset, quote_length: to.quote_length }),
   };
   if (lacks(there.value, seq) && seq > (dialogs.value.get(conversation)!.state?.head ?? 0)) {
