@@ -66,7 +66,11 @@ browserTest('a user allows an inline bot, sends a result, and revokes the consen
   await button('Like').click();
   const { id, inline_message_id } = await bot.next('callback_query');
   await bot.call('answerCallbackQuery', { callback_query_id: id });
-  await bot.call('editMessageText', { inline_message_id, text: '1 like', reply_markup: { inline_keyboard: [keyboard] } });
+  await bot.call('editMessageText', {
+    inline_message_id,
+    text: '1 like',
+    reply_markup: { inline_keyboard: [keyboard] },
+  });
   await ann.sees('1 like');
   await button('Share photos').click();
   await fixture.screenshot(ann, 'inline-switch');

@@ -19,7 +19,7 @@ func sendMessageDraft(r *request, p *sendMessageDraftParams) (bool, error) {
 	switch {
 	case err != nil:
 		return false, err
-	case chat.peer == 0:
+	case chat.peer == nil:
 		return false, badRequest("drafts can be sent only to private chats")
 	case p.DraftID == 0:
 		return false, badRequest("draft_id must be non-zero")

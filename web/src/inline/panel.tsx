@@ -47,7 +47,7 @@ function useBot(username?: string): BotInfo | undefined {
   useEffect(() => {
     if (!username || !connected.value || found.value.has(username)) return;
     call('Profiles.Find', { username })
-      .then(({ user_id }) => call('Bots.Get', { bot_id: user_id }))
+      .then(({ user_id }) => call('Bots.Get', { bot_id: user_id! }))
       .then(({ bot }) => {
         found.value = new Map(found.value).set(username, bot);
       })

@@ -133,9 +133,9 @@ async function send(conversation_id: number, { token }: InlineResult) {
 
 /** start opens the direct chat with a bot, and sends /start with a parameter. */
 async function start(bot: BotInfo, parameter: string) {
-  const { conversation_id } = await enqueue('Directs.Open', { user_id: bot.bot_id });
+  const { conversation_id = 0 } = await enqueue('Directs.Open', { user_id: bot.bot_id! });
   void enqueue('Messages.Send', { conversation_id, content: { text: { text: `/start ${parameter}` } } });
-  navigate(toChat(conversation_id!));
+  navigate(toChat(conversation_id));
 }
 
 function showError(error: Error) {

@@ -126,7 +126,11 @@ export function Composer({ dialog: d, asks }: { dialog: Dialog; asks?: Assistant
   const written = begunIn(conversation);
   const { text, answers, edits } = written;
   const encrypted = isEncrypted(conversation); // Fetching a preview would reveal the link to the server.
-  const preview = useDraftPreview(conversation, asks || encrypted || inlineQueryPattern.test(text) ? [] : draftLinks(written), edits);
+  const preview = useDraftPreview(
+    conversation,
+    asks || encrypted || inlineQueryPattern.test(text) ? [] : draftLinks(written),
+    edits,
+  );
   useLayoutEffect(() => {
     grow(field.current!);
     if (caret.current !== undefined) field.current!.setSelectionRange(caret.current, caret.current);
