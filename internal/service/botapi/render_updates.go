@@ -27,6 +27,8 @@ var updateRenderers = map[pb.BotUpdate_Kind]updateRenderer{
 	pb.BotUpdate_POLL_ANSWER: renderPollAnswer,
 
 	// Chat members.
+	pb.BotUpdate_MY_CHAT_MEMBER:    renderMyChatMember,
+	pb.BotUpdate_CHAT_JOIN_REQUEST: renderJoinRequest,
 
 	// Inline mode.
 	pb.BotUpdate_INLINE_QUERY: renderInlineQuery,

@@ -41,6 +41,7 @@ type Deps struct {
 	Log      *slog.Logger
 	Metrics  prometheus.Registerer
 
+	PublicURL     func(tenant string) string    // returns the base of a tenant's links
 	LongPolls     func() httpapi.LongPollBudget // called only while requests are served
 	SendsWebhooks func() bool                   // whether this node currently delivers webhooks; must not block
 }

@@ -16,6 +16,8 @@ type Update struct {
 	PollAnswer *PollAnswer `json:"poll_answer,omitempty"`
 
 	// Chat members.
+	MyChatMember    *ChatMemberUpdated `json:"my_chat_member,omitempty"`
+	ChatJoinRequest *ChatJoinRequest   `json:"chat_join_request,omitempty"`
 
 	// Inline mode.
 	InlineQuery *InlineQuery `json:"inline_query,omitempty"`
