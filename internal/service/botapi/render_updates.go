@@ -24,10 +24,14 @@ var updateRenderers = map[pb.BotUpdate_Kind]updateRenderer{
 	pb.BotUpdate_CALLBACK_QUERY:      renderCallbackQuery,
 
 	// Polls.
+	pb.BotUpdate_POLL_ANSWER: renderPollAnswer,
 
 	// Chat members.
+	pb.BotUpdate_MY_CHAT_MEMBER:    renderMyChatMember,
+	pb.BotUpdate_CHAT_JOIN_REQUEST: renderJoinRequest,
 
 	// Inline mode.
+	pb.BotUpdate_INLINE_QUERY: renderInlineQuery,
 
 	// Payments.
 }
@@ -128,6 +132,9 @@ func renderCallbackQuery(v *view, u *pb.BotUpdate) (*Update, error) {
 	q := &CallbackQuery{ID: u.QueryId, From: v.user(u.User), Data: u.CallbackData, ChatInstance: chatInstance(v.r.bot, u.ConversationId)}
 	if q.From == nil {
 		return nil, nil
+	}
+	if q.InlineMessageID = u.InlineMessageId; q.InlineMessageID != "" {
+		return &Update{CallbackQuery: q}, nil
 	}
 	q.Message = v.message(u.ConversationId, u.Seq, 0)
 	if chat := v.chat(u.ConversationId); q.Message == nil && chat != nil {
