@@ -55,6 +55,7 @@ var (
 	errMethodNotFound = newError(http.StatusNotFound, "method not found")
 	errChatNotFound   = badRequest("chat not found")
 	errUserNotFound   = badRequest("user not found")
+	errMemberNotFound = badRequest("member not found")
 	errTextEmpty      = badRequest("message text is empty")
 	errCannotEdit     = badRequest("message can't be edited")
 	errCannotDelete   = badRequest("message can't be deleted")
@@ -96,13 +97,35 @@ var errorsByReason = map[string]*apiError{
 	"revoke_window_expired":           badRequest("message can't be deleted for everyone"),
 
 	// Files and other content.
+	"file_empty":         badRequest("file must be non-empty"),
+	"file_too_large":     errFileTooBig,
+	"upload_not_found":   errWrongFile,
+	"file_type_mismatch": badRequest("type of file mismatch"),
+	"invalid_image":      badRequest("IMAGE_PROCESS_FAILED"),
+	"too_many_pixels":    badRequest("PHOTO_INVALID_DIMENSIONS"),
+	"chat_protected":     badRequest("message has protected content and can't be forwarded"),
+	"reaction_not_emoji": errReactionInvalid,
+	"too_many_reactions": badRequest("REACTIONS_TOO_MANY"),
 
 	// Chat members.
-
-	// Inline mode.
+	"group_member_not_found":    errMemberNotFound,
+	"cannot_remove_self":        badRequest("can't restrict self"),
+	"cannot_moderate_self":      badRequest("can't restrict self"),
+	"cannot_moderate_owner":     badRequest("can't remove chat owner"),
+	"cannot_moderate_admin":     badRequest("user is an administrator of the chat"),
+	"cannot_moderate_moderator": badRequest("user is an administrator of the chat"),
+	"join_request_not_found":    badRequest("HIDE_REQUESTER_MISSING"),
 
 	// Payments.
 }
+
+// Errors that users can receive.
+var (
+	errInlineQueryUnanswered = entity.DefineError(entity.Expired, "inline_query_unanswered",
+		"the bot did not answer; try again")
+	errInlineFileUnavailable = entity.DefineError(entity.NotFound, "inline_file_unavailable",
+		"the bot's file could not be loaded; choose another result")
+)
 
 // translateError returns any error in Telegram's format.
 func translateError(err error) *apiError {
