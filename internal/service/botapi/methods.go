@@ -71,6 +71,8 @@ func listMethods() []*method {
 		newMethod("declineChatJoinRequest", declineChatJoinRequest),
 
 		// Inline mode and drafts.
+		newMethod("answerInlineQuery", answerInlineQuery),
+		newMethod("sendMessageDraft", sendMessageDraft),
 
 		// Payments.
 		newMethod("sendInvoice", sendInvoice),

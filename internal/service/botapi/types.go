@@ -20,6 +20,7 @@ type Update struct {
 	ChatJoinRequest *ChatJoinRequest   `json:"chat_join_request,omitempty"`
 
 	// Inline mode.
+	InlineQuery *InlineQuery `json:"inline_query,omitempty"`
 
 	// Payments.
 	ShippingQuery    *ShippingQuery    `json:"shipping_query,omitempty"`
