@@ -80,7 +80,7 @@ func (x Readers_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Readers_Kind.Descriptor instead.
 func (Readers_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{1, 0}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{2, 0}
 }
 
 // An Ending is the reason that an answer ended. For COMPLETE through FAILED, the message contains the
@@ -175,7 +175,7 @@ func (x Generated_Ending) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Generated_Ending.Descriptor instead.
 func (Generated_Ending) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{60, 0}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{61, 0}
 }
 
 type SendRequest struct {
@@ -191,6 +191,7 @@ type SendRequest struct {
 	FileSource        *FileSource  `protobuf:"bytes,56,opt,name=file_source,json=fileSource,proto3" json:"file_source,omitempty"` // Lets a bot send the files of another user. Ignored for other callers.
 	Silent            bool         `protobuf:"varint,7,opt,name=silent,proto3" json:"silent,omitempty"`                           // Notify the recipients without a sound.
 	Markup            *ReplyMarkup `protobuf:"bytes,8,opt,name=markup,proto3" json:"markup,omitempty"`                            // Only bots can set it.
+	Via               *ViaBot      `protobuf:"bytes,66,opt,name=via,proto3" json:"via,omitempty"`                                 // For an inline bot's result, the value from Inline.Prepare.
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -288,6 +289,83 @@ func (x *SendRequest) GetMarkup() *ReplyMarkup {
 	return nil
 }
 
+func (x *SendRequest) GetVia() *ViaBot {
+	if x != nil {
+		return x.Via
+	}
+	return nil
+}
+
+// ViaBot proves that an inline bot has offered a message to its sender. If it or the content is modified, sending
+// fails with `inline_result_expired`.
+type ViaBot struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	BotId         string                 `protobuf:"bytes,1,opt,name=bot_id,json=botId,proto3" json:"bot_id,omitempty"`
+	Markup        *ReplyMarkup           `protobuf:"bytes,2,opt,name=markup,proto3" json:"markup,omitempty"`
+	ExpiresAt     int64                  `protobuf:"varint,3,opt,name=expires_at,json=expiresAt,proto3" json:"expires_at,omitempty"` // Unix milliseconds.
+	Signature     []byte                 `protobuf:"bytes,4,opt,name=signature,proto3" json:"signature,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ViaBot) Reset() {
+	*x = ViaBot{}
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ViaBot) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ViaBot) ProtoMessage() {}
+
+func (x *ViaBot) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ViaBot.ProtoReflect.Descriptor instead.
+func (*ViaBot) Descriptor() ([]byte, []int) {
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *ViaBot) GetBotId() string {
+	if x != nil {
+		return x.BotId
+	}
+	return ""
+}
+
+func (x *ViaBot) GetMarkup() *ReplyMarkup {
+	if x != nil {
+		return x.Markup
+	}
+	return nil
+}
+
+func (x *ViaBot) GetExpiresAt() int64 {
+	if x != nil {
+		return x.ExpiresAt
+	}
+	return 0
+}
+
+func (x *ViaBot) GetSignature() []byte {
+	if x != nil {
+		return x.Signature
+	}
+	return nil
+}
+
 // Readers is the audience of a post. Except for PUBLIC, a reader must also be a member of the tribe or
 // follow the page. The audience is evaluated on every read, so a former friend loses access to
 // friends-only posts.
@@ -301,7 +379,7 @@ type Readers struct {
 
 func (x *Readers) Reset() {
 	*x = Readers{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[1]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -313,7 +391,7 @@ func (x *Readers) String() string {
 func (*Readers) ProtoMessage() {}
 
 func (x *Readers) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[1]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -326,7 +404,7 @@ func (x *Readers) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Readers.ProtoReflect.Descriptor instead.
 func (*Readers) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *Readers) GetKind() Readers_Kind {
@@ -355,7 +433,7 @@ type FileSource struct {
 
 func (x *FileSource) Reset() {
 	*x = FileSource{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[2]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -367,7 +445,7 @@ func (x *FileSource) String() string {
 func (*FileSource) ProtoMessage() {}
 
 func (x *FileSource) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[2]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -380,7 +458,7 @@ func (x *FileSource) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileSource.ProtoReflect.Descriptor instead.
 func (*FileSource) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *FileSource) GetConversationId() uint64 {
@@ -408,7 +486,7 @@ type SendResponse struct {
 
 func (x *SendResponse) Reset() {
 	*x = SendResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[3]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -420,7 +498,7 @@ func (x *SendResponse) String() string {
 func (*SendResponse) ProtoMessage() {}
 
 func (x *SendResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[3]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -433,7 +511,7 @@ func (x *SendResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendResponse.ProtoReflect.Descriptor instead.
 func (*SendResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *SendResponse) GetSeq() uint64 {
@@ -463,7 +541,7 @@ type Reply struct {
 
 func (x *Reply) Reset() {
 	*x = Reply{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[4]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -475,7 +553,7 @@ func (x *Reply) String() string {
 func (*Reply) ProtoMessage() {}
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[4]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -488,7 +566,7 @@ func (x *Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reply.ProtoReflect.Descriptor instead.
 func (*Reply) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Reply) GetSeq() uint64 {
@@ -530,7 +608,7 @@ type ForwardRequest struct {
 
 func (x *ForwardRequest) Reset() {
 	*x = ForwardRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[5]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -542,7 +620,7 @@ func (x *ForwardRequest) String() string {
 func (*ForwardRequest) ProtoMessage() {}
 
 func (x *ForwardRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[5]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -555,7 +633,7 @@ func (x *ForwardRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardRequest.ProtoReflect.Descriptor instead.
 func (*ForwardRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ForwardRequest) GetConversationId() uint64 {
@@ -609,7 +687,7 @@ type ForwardResponse struct {
 
 func (x *ForwardResponse) Reset() {
 	*x = ForwardResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[6]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -621,7 +699,7 @@ func (x *ForwardResponse) String() string {
 func (*ForwardResponse) ProtoMessage() {}
 
 func (x *ForwardResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[6]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -634,7 +712,7 @@ func (x *ForwardResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardResponse.ProtoReflect.Descriptor instead.
 func (*ForwardResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ForwardResponse) GetSeqs() []uint64 {
@@ -654,7 +732,7 @@ type ReadForForwardRequest struct {
 
 func (x *ReadForForwardRequest) Reset() {
 	*x = ReadForForwardRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[7]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -666,7 +744,7 @@ func (x *ReadForForwardRequest) String() string {
 func (*ReadForForwardRequest) ProtoMessage() {}
 
 func (x *ReadForForwardRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[7]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -679,7 +757,7 @@ func (x *ReadForForwardRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadForForwardRequest.ProtoReflect.Descriptor instead.
 func (*ReadForForwardRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ReadForForwardRequest) GetConversationId() uint64 {
@@ -705,7 +783,7 @@ type ReadForForwardResponse struct {
 
 func (x *ReadForForwardResponse) Reset() {
 	*x = ReadForForwardResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[8]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -717,7 +795,7 @@ func (x *ReadForForwardResponse) String() string {
 func (*ReadForForwardResponse) ProtoMessage() {}
 
 func (x *ReadForForwardResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[8]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -730,7 +808,7 @@ func (x *ReadForForwardResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadForForwardResponse.ProtoReflect.Descriptor instead.
 func (*ReadForForwardResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ReadForForwardResponse) GetMessages() []*ForwardedMessage {
@@ -753,7 +831,7 @@ type ForwardedMessage struct {
 
 func (x *ForwardedMessage) Reset() {
 	*x = ForwardedMessage{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[9]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -765,7 +843,7 @@ func (x *ForwardedMessage) String() string {
 func (*ForwardedMessage) ProtoMessage() {}
 
 func (x *ForwardedMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[9]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -778,7 +856,7 @@ func (x *ForwardedMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardedMessage.ProtoReflect.Descriptor instead.
 func (*ForwardedMessage) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ForwardedMessage) GetConversationId() uint64 {
@@ -826,7 +904,7 @@ type IsProtectedRequest struct {
 
 func (x *IsProtectedRequest) Reset() {
 	*x = IsProtectedRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[10]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -838,7 +916,7 @@ func (x *IsProtectedRequest) String() string {
 func (*IsProtectedRequest) ProtoMessage() {}
 
 func (x *IsProtectedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[10]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -851,7 +929,7 @@ func (x *IsProtectedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IsProtectedRequest.ProtoReflect.Descriptor instead.
 func (*IsProtectedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *IsProtectedRequest) GetConversationId() uint64 {
@@ -878,7 +956,7 @@ type IsProtectedResponse struct {
 
 func (x *IsProtectedResponse) Reset() {
 	*x = IsProtectedResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[11]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -890,7 +968,7 @@ func (x *IsProtectedResponse) String() string {
 func (*IsProtectedResponse) ProtoMessage() {}
 
 func (x *IsProtectedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[11]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -903,7 +981,7 @@ func (x *IsProtectedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IsProtectedResponse.ProtoReflect.Descriptor instead.
 func (*IsProtectedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *IsProtectedResponse) GetYes() bool {
@@ -929,7 +1007,7 @@ type MayAttributeRequest struct {
 
 func (x *MayAttributeRequest) Reset() {
 	*x = MayAttributeRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[12]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -941,7 +1019,7 @@ func (x *MayAttributeRequest) String() string {
 func (*MayAttributeRequest) ProtoMessage() {}
 
 func (x *MayAttributeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[12]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -954,7 +1032,7 @@ func (x *MayAttributeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MayAttributeRequest.ProtoReflect.Descriptor instead.
 func (*MayAttributeRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *MayAttributeRequest) GetUserId() string {
@@ -973,7 +1051,7 @@ type MayAttributeResponse struct {
 
 func (x *MayAttributeResponse) Reset() {
 	*x = MayAttributeResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[13]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -985,7 +1063,7 @@ func (x *MayAttributeResponse) String() string {
 func (*MayAttributeResponse) ProtoMessage() {}
 
 func (x *MayAttributeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[13]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -998,7 +1076,7 @@ func (x *MayAttributeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MayAttributeResponse.ProtoReflect.Descriptor instead.
 func (*MayAttributeResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *MayAttributeResponse) GetYes() bool {
@@ -1018,7 +1096,7 @@ type RecordCopiesRequest struct {
 
 func (x *RecordCopiesRequest) Reset() {
 	*x = RecordCopiesRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[14]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1030,7 +1108,7 @@ func (x *RecordCopiesRequest) String() string {
 func (*RecordCopiesRequest) ProtoMessage() {}
 
 func (x *RecordCopiesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[14]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1043,7 +1121,7 @@ func (x *RecordCopiesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordCopiesRequest.ProtoReflect.Descriptor instead.
 func (*RecordCopiesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *RecordCopiesRequest) GetSeqs() []uint64 {
@@ -1068,7 +1146,7 @@ type RecordCopiesResponse struct {
 
 func (x *RecordCopiesResponse) Reset() {
 	*x = RecordCopiesResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[15]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1080,7 +1158,7 @@ func (x *RecordCopiesResponse) String() string {
 func (*RecordCopiesResponse) ProtoMessage() {}
 
 func (x *RecordCopiesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[15]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1093,7 +1171,7 @@ func (x *RecordCopiesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordCopiesResponse.ProtoReflect.Descriptor instead.
 func (*RecordCopiesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{16}
 }
 
 type RevokeCopiesRequest struct {
@@ -1106,7 +1184,7 @@ type RevokeCopiesRequest struct {
 
 func (x *RevokeCopiesRequest) Reset() {
 	*x = RevokeCopiesRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[16]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1118,7 +1196,7 @@ func (x *RevokeCopiesRequest) String() string {
 func (*RevokeCopiesRequest) ProtoMessage() {}
 
 func (x *RevokeCopiesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[16]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1131,7 +1209,7 @@ func (x *RevokeCopiesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeCopiesRequest.ProtoReflect.Descriptor instead.
 func (*RevokeCopiesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *RevokeCopiesRequest) GetSeqs() []uint64 {
@@ -1156,7 +1234,7 @@ type RevokeCopiesResponse struct {
 
 func (x *RevokeCopiesResponse) Reset() {
 	*x = RevokeCopiesResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[17]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1168,7 +1246,7 @@ func (x *RevokeCopiesResponse) String() string {
 func (*RevokeCopiesResponse) ProtoMessage() {}
 
 func (x *RevokeCopiesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[17]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1181,7 +1259,7 @@ func (x *RevokeCopiesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeCopiesResponse.ProtoReflect.Descriptor instead.
 func (*RevokeCopiesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{18}
 }
 
 type RevokeCopiesPageRequest struct {
@@ -1194,7 +1272,7 @@ type RevokeCopiesPageRequest struct {
 
 func (x *RevokeCopiesPageRequest) Reset() {
 	*x = RevokeCopiesPageRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[18]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1206,7 +1284,7 @@ func (x *RevokeCopiesPageRequest) String() string {
 func (*RevokeCopiesPageRequest) ProtoMessage() {}
 
 func (x *RevokeCopiesPageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[18]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1219,7 +1297,7 @@ func (x *RevokeCopiesPageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeCopiesPageRequest.ProtoReflect.Descriptor instead.
 func (*RevokeCopiesPageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *RevokeCopiesPageRequest) GetFrom() uint64 {
@@ -1244,7 +1322,7 @@ type RevokeCopiesPageResponse struct {
 
 func (x *RevokeCopiesPageResponse) Reset() {
 	*x = RevokeCopiesPageResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[19]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1256,7 +1334,7 @@ func (x *RevokeCopiesPageResponse) String() string {
 func (*RevokeCopiesPageResponse) ProtoMessage() {}
 
 func (x *RevokeCopiesPageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[19]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1269,7 +1347,7 @@ func (x *RevokeCopiesPageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeCopiesPageResponse.ProtoReflect.Descriptor instead.
 func (*RevokeCopiesPageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{20}
 }
 
 type EraseCopiesPageRequest struct {
@@ -1283,7 +1361,7 @@ type EraseCopiesPageRequest struct {
 
 func (x *EraseCopiesPageRequest) Reset() {
 	*x = EraseCopiesPageRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[20]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1295,7 +1373,7 @@ func (x *EraseCopiesPageRequest) String() string {
 func (*EraseCopiesPageRequest) ProtoMessage() {}
 
 func (x *EraseCopiesPageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[20]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1308,7 +1386,7 @@ func (x *EraseCopiesPageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseCopiesPageRequest.ProtoReflect.Descriptor instead.
 func (*EraseCopiesPageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *EraseCopiesPageRequest) GetMember() uint32 {
@@ -1340,7 +1418,7 @@ type EraseCopiesPageResponse struct {
 
 func (x *EraseCopiesPageResponse) Reset() {
 	*x = EraseCopiesPageResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[21]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1352,7 +1430,7 @@ func (x *EraseCopiesPageResponse) String() string {
 func (*EraseCopiesPageResponse) ProtoMessage() {}
 
 func (x *EraseCopiesPageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[21]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1365,7 +1443,7 @@ func (x *EraseCopiesPageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseCopiesPageResponse.ProtoReflect.Descriptor instead.
 func (*EraseCopiesPageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{22}
 }
 
 type EditRequest struct {
@@ -1384,7 +1462,7 @@ type EditRequest struct {
 
 func (x *EditRequest) Reset() {
 	*x = EditRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[22]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1396,7 +1474,7 @@ func (x *EditRequest) String() string {
 func (*EditRequest) ProtoMessage() {}
 
 func (x *EditRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[22]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1409,7 +1487,7 @@ func (x *EditRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditRequest.ProtoReflect.Descriptor instead.
 func (*EditRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *EditRequest) GetConversationId() uint64 {
@@ -1456,7 +1534,7 @@ type EditResponse struct {
 
 func (x *EditResponse) Reset() {
 	*x = EditResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[23]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1468,7 +1546,7 @@ func (x *EditResponse) String() string {
 func (*EditResponse) ProtoMessage() {}
 
 func (x *EditResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[23]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1481,7 +1559,7 @@ func (x *EditResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditResponse.ProtoReflect.Descriptor instead.
 func (*EditResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *EditResponse) GetSeq() uint64 {
@@ -1506,7 +1584,7 @@ type RevokeRequest struct {
 
 func (x *RevokeRequest) Reset() {
 	*x = RevokeRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[24]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1518,7 +1596,7 @@ func (x *RevokeRequest) String() string {
 func (*RevokeRequest) ProtoMessage() {}
 
 func (x *RevokeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[24]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1531,7 +1609,7 @@ func (x *RevokeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeRequest.ProtoReflect.Descriptor instead.
 func (*RevokeRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *RevokeRequest) GetConversationId() uint64 {
@@ -1572,7 +1650,7 @@ type RevokeResponse struct {
 
 func (x *RevokeResponse) Reset() {
 	*x = RevokeResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[25]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1584,7 +1662,7 @@ func (x *RevokeResponse) String() string {
 func (*RevokeResponse) ProtoMessage() {}
 
 func (x *RevokeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[25]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1597,7 +1675,7 @@ func (x *RevokeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeResponse.ProtoReflect.Descriptor instead.
 func (*RevokeResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *RevokeResponse) GetSeq() uint64 {
@@ -1615,7 +1693,7 @@ type MessageLimitsRequest struct {
 
 func (x *MessageLimitsRequest) Reset() {
 	*x = MessageLimitsRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[26]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1627,7 +1705,7 @@ func (x *MessageLimitsRequest) String() string {
 func (*MessageLimitsRequest) ProtoMessage() {}
 
 func (x *MessageLimitsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[26]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1640,7 +1718,7 @@ func (x *MessageLimitsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageLimitsRequest.ProtoReflect.Descriptor instead.
 func (*MessageLimitsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{27}
 }
 
 // MessageLimitsResponse contains time limits in milliseconds, measured from when a message is sent. Zero
@@ -1660,7 +1738,7 @@ type MessageLimitsResponse struct {
 
 func (x *MessageLimitsResponse) Reset() {
 	*x = MessageLimitsResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[27]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1672,7 +1750,7 @@ func (x *MessageLimitsResponse) String() string {
 func (*MessageLimitsResponse) ProtoMessage() {}
 
 func (x *MessageLimitsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[27]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1685,7 +1763,7 @@ func (x *MessageLimitsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageLimitsResponse.ProtoReflect.Descriptor instead.
 func (*MessageLimitsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *MessageLimitsResponse) GetEditMs() int64 {
@@ -1748,7 +1826,7 @@ type DeleteRequest struct {
 
 func (x *DeleteRequest) Reset() {
 	*x = DeleteRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[28]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1760,7 +1838,7 @@ func (x *DeleteRequest) String() string {
 func (*DeleteRequest) ProtoMessage() {}
 
 func (x *DeleteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[28]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1773,7 +1851,7 @@ func (x *DeleteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRequest.ProtoReflect.Descriptor instead.
 func (*DeleteRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *DeleteRequest) GetConversationId() uint64 {
@@ -1805,7 +1883,7 @@ type DeleteResponse struct {
 
 func (x *DeleteResponse) Reset() {
 	*x = DeleteResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[29]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1817,7 +1895,7 @@ func (x *DeleteResponse) String() string {
 func (*DeleteResponse) ProtoMessage() {}
 
 func (x *DeleteResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[29]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1830,7 +1908,7 @@ func (x *DeleteResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteResponse.ProtoReflect.Descriptor instead.
 func (*DeleteResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{30}
 }
 
 type ClearHistoryRequest struct {
@@ -1849,7 +1927,7 @@ type ClearHistoryRequest struct {
 
 func (x *ClearHistoryRequest) Reset() {
 	*x = ClearHistoryRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[30]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1861,7 +1939,7 @@ func (x *ClearHistoryRequest) String() string {
 func (*ClearHistoryRequest) ProtoMessage() {}
 
 func (x *ClearHistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[30]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1874,7 +1952,7 @@ func (x *ClearHistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearHistoryRequest.ProtoReflect.Descriptor instead.
 func (*ClearHistoryRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ClearHistoryRequest) GetConversationId() uint64 {
@@ -1913,7 +1991,7 @@ type ClearHistoryResponse struct {
 
 func (x *ClearHistoryResponse) Reset() {
 	*x = ClearHistoryResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[31]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1925,7 +2003,7 @@ func (x *ClearHistoryResponse) String() string {
 func (*ClearHistoryResponse) ProtoMessage() {}
 
 func (x *ClearHistoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[31]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1938,7 +2016,7 @@ func (x *ClearHistoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearHistoryResponse.ProtoReflect.Descriptor instead.
 func (*ClearHistoryResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{32}
 }
 
 type EraseClearedPageRequest struct {
@@ -1951,7 +2029,7 @@ type EraseClearedPageRequest struct {
 
 func (x *EraseClearedPageRequest) Reset() {
 	*x = EraseClearedPageRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[32]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1963,7 +2041,7 @@ func (x *EraseClearedPageRequest) String() string {
 func (*EraseClearedPageRequest) ProtoMessage() {}
 
 func (x *EraseClearedPageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[32]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1976,7 +2054,7 @@ func (x *EraseClearedPageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseClearedPageRequest.ProtoReflect.Descriptor instead.
 func (*EraseClearedPageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *EraseClearedPageRequest) GetAfter() uint64 {
@@ -2001,7 +2079,7 @@ type EraseClearedPageResponse struct {
 
 func (x *EraseClearedPageResponse) Reset() {
 	*x = EraseClearedPageResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[33]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2013,7 +2091,7 @@ func (x *EraseClearedPageResponse) String() string {
 func (*EraseClearedPageResponse) ProtoMessage() {}
 
 func (x *EraseClearedPageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[33]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2026,7 +2104,7 @@ func (x *EraseClearedPageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseClearedPageResponse.ProtoReflect.Descriptor instead.
 func (*EraseClearedPageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{34}
 }
 
 // HistoryRequest selects a page of messages by seq or by time. By default, it selects the latest messages.
@@ -2050,7 +2128,7 @@ type HistoryRequest struct {
 
 func (x *HistoryRequest) Reset() {
 	*x = HistoryRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[34]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2062,7 +2140,7 @@ func (x *HistoryRequest) String() string {
 func (*HistoryRequest) ProtoMessage() {}
 
 func (x *HistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[34]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2075,7 +2153,7 @@ func (x *HistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryRequest.ProtoReflect.Descriptor instead.
 func (*HistoryRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *HistoryRequest) GetConversationId() uint64 {
@@ -2194,7 +2272,7 @@ type HistoryResponse struct {
 
 func (x *HistoryResponse) Reset() {
 	*x = HistoryResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[35]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2206,7 +2284,7 @@ func (x *HistoryResponse) String() string {
 func (*HistoryResponse) ProtoMessage() {}
 
 func (x *HistoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[35]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2219,7 +2297,7 @@ func (x *HistoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryResponse.ProtoReflect.Descriptor instead.
 func (*HistoryResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *HistoryResponse) GetEvents() []*Event {
@@ -2280,7 +2358,7 @@ type Content struct {
 
 func (x *Content) Reset() {
 	*x = Content{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[36]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2292,7 +2370,7 @@ func (x *Content) String() string {
 func (*Content) ProtoMessage() {}
 
 func (x *Content) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[36]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2305,7 +2383,7 @@ func (x *Content) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Content.ProtoReflect.Descriptor instead.
 func (*Content) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Content) GetType() isContent_Type {
@@ -2598,7 +2676,7 @@ type Invoice struct {
 
 func (x *Invoice) Reset() {
 	*x = Invoice{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[37]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2610,7 +2688,7 @@ func (x *Invoice) String() string {
 func (*Invoice) ProtoMessage() {}
 
 func (x *Invoice) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[37]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2623,7 +2701,7 @@ func (x *Invoice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invoice.ProtoReflect.Descriptor instead.
 func (*Invoice) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{37}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Invoice) GetBotId() string {
@@ -2742,7 +2820,7 @@ type LabeledPrice struct {
 
 func (x *LabeledPrice) Reset() {
 	*x = LabeledPrice{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[38]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2754,7 +2832,7 @@ func (x *LabeledPrice) String() string {
 func (*LabeledPrice) ProtoMessage() {}
 
 func (x *LabeledPrice) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[38]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2767,7 +2845,7 @@ func (x *LabeledPrice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LabeledPrice.ProtoReflect.Descriptor instead.
 func (*LabeledPrice) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{38}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *LabeledPrice) GetLabel() string {
@@ -2797,7 +2875,7 @@ type PaymentReceipt struct {
 
 func (x *PaymentReceipt) Reset() {
 	*x = PaymentReceipt{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[39]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2809,7 +2887,7 @@ func (x *PaymentReceipt) String() string {
 func (*PaymentReceipt) ProtoMessage() {}
 
 func (x *PaymentReceipt) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[39]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2822,7 +2900,7 @@ func (x *PaymentReceipt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PaymentReceipt.ProtoReflect.Descriptor instead.
 func (*PaymentReceipt) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{39}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *PaymentReceipt) GetTitle() string {
@@ -2862,7 +2940,7 @@ type Encrypted struct {
 
 func (x *Encrypted) Reset() {
 	*x = Encrypted{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[40]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2874,7 +2952,7 @@ func (x *Encrypted) String() string {
 func (*Encrypted) ProtoMessage() {}
 
 func (x *Encrypted) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[40]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2887,7 +2965,7 @@ func (x *Encrypted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Encrypted.ProtoReflect.Descriptor instead.
 func (*Encrypted) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{40}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Encrypted) GetCiphertext() string {
@@ -2931,7 +3009,7 @@ type Text struct {
 
 func (x *Text) Reset() {
 	*x = Text{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[41]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2943,7 +3021,7 @@ func (x *Text) String() string {
 func (*Text) ProtoMessage() {}
 
 func (x *Text) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[41]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2956,7 +3034,7 @@ func (x *Text) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Text.ProtoReflect.Descriptor instead.
 func (*Text) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{41}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Text) GetText() string {
@@ -2997,7 +3075,7 @@ type TextEntity struct {
 
 func (x *TextEntity) Reset() {
 	*x = TextEntity{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[42]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3009,7 +3087,7 @@ func (x *TextEntity) String() string {
 func (*TextEntity) ProtoMessage() {}
 
 func (x *TextEntity) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[42]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3022,7 +3100,7 @@ func (x *TextEntity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TextEntity.ProtoReflect.Descriptor instead.
 func (*TextEntity) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{42}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *TextEntity) GetType() string {
@@ -3066,7 +3144,7 @@ type Media struct {
 
 func (x *Media) Reset() {
 	*x = Media{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[43]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3078,7 +3156,7 @@ func (x *Media) String() string {
 func (*Media) ProtoMessage() {}
 
 func (x *Media) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[43]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3091,7 +3169,7 @@ func (x *Media) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Media.ProtoReflect.Descriptor instead.
 func (*Media) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{43}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Media) GetRef() string {
@@ -3131,7 +3209,7 @@ type Image struct {
 
 func (x *Image) Reset() {
 	*x = Image{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[44]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3143,7 +3221,7 @@ func (x *Image) String() string {
 func (*Image) ProtoMessage() {}
 
 func (x *Image) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[44]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3156,7 +3234,7 @@ func (x *Image) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Image.ProtoReflect.Descriptor instead.
 func (*Image) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{44}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Image) GetMedia() *Media {
@@ -3228,7 +3306,7 @@ type Voice struct {
 
 func (x *Voice) Reset() {
 	*x = Voice{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[45]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3240,7 +3318,7 @@ func (x *Voice) String() string {
 func (*Voice) ProtoMessage() {}
 
 func (x *Voice) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[45]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3253,7 +3331,7 @@ func (x *Voice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Voice.ProtoReflect.Descriptor instead.
 func (*Voice) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{45}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *Voice) GetMedia() *Media {
@@ -3307,7 +3385,7 @@ type Video struct {
 
 func (x *Video) Reset() {
 	*x = Video{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[46]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3319,7 +3397,7 @@ func (x *Video) String() string {
 func (*Video) ProtoMessage() {}
 
 func (x *Video) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[46]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3332,7 +3410,7 @@ func (x *Video) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Video.ProtoReflect.Descriptor instead.
 func (*Video) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{46}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Video) GetMedia() *Media {
@@ -3403,7 +3481,7 @@ type Album struct {
 
 func (x *Album) Reset() {
 	*x = Album{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[47]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3415,7 +3493,7 @@ func (x *Album) String() string {
 func (*Album) ProtoMessage() {}
 
 func (x *Album) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[47]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3428,7 +3506,7 @@ func (x *Album) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Album.ProtoReflect.Descriptor instead.
 func (*Album) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{47}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *Album) GetItems() []*Album_Item {
@@ -3466,7 +3544,7 @@ type Post struct {
 
 func (x *Post) Reset() {
 	*x = Post{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[48]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3478,7 +3556,7 @@ func (x *Post) String() string {
 func (*Post) ProtoMessage() {}
 
 func (x *Post) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[48]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3491,7 +3569,7 @@ func (x *Post) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Post.ProtoReflect.Descriptor instead.
 func (*Post) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{48}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Post) GetText() *Text {
@@ -3527,7 +3605,7 @@ type SharedPost struct {
 
 func (x *SharedPost) Reset() {
 	*x = SharedPost{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[49]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3539,7 +3617,7 @@ func (x *SharedPost) String() string {
 func (*SharedPost) ProtoMessage() {}
 
 func (x *SharedPost) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[49]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3552,7 +3630,7 @@ func (x *SharedPost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharedPost.ProtoReflect.Descriptor instead.
 func (*SharedPost) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{49}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *SharedPost) GetConversationId() uint64 {
@@ -3582,7 +3660,7 @@ type File struct {
 
 func (x *File) Reset() {
 	*x = File{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[50]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3594,7 +3672,7 @@ func (x *File) String() string {
 func (*File) ProtoMessage() {}
 
 func (x *File) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[50]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3607,7 +3685,7 @@ func (x *File) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use File.ProtoReflect.Descriptor instead.
 func (*File) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{50}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *File) GetMedia() *Media {
@@ -3657,7 +3735,7 @@ type AudioTags struct {
 
 func (x *AudioTags) Reset() {
 	*x = AudioTags{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[51]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3669,7 +3747,7 @@ func (x *AudioTags) String() string {
 func (*AudioTags) ProtoMessage() {}
 
 func (x *AudioTags) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[51]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3682,7 +3760,7 @@ func (x *AudioTags) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AudioTags.ProtoReflect.Descriptor instead.
 func (*AudioTags) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{51}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *AudioTags) GetTitle() string {
@@ -3719,7 +3797,7 @@ type Sticker struct {
 
 func (x *Sticker) Reset() {
 	*x = Sticker{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[52]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3731,7 +3809,7 @@ func (x *Sticker) String() string {
 func (*Sticker) ProtoMessage() {}
 
 func (x *Sticker) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[52]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3744,7 +3822,7 @@ func (x *Sticker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sticker.ProtoReflect.Descriptor instead.
 func (*Sticker) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{52}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *Sticker) GetMedia() *Media {
@@ -3784,7 +3862,7 @@ type Link struct {
 
 func (x *Link) Reset() {
 	*x = Link{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[53]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3796,7 +3874,7 @@ func (x *Link) String() string {
 func (*Link) ProtoMessage() {}
 
 func (x *Link) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[53]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3809,7 +3887,7 @@ func (x *Link) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Link.ProtoReflect.Descriptor instead.
 func (*Link) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{53}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *Link) GetUrl() string {
@@ -3873,7 +3951,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[54]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3885,7 +3963,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[54]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3898,7 +3976,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{54}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *Location) GetLatitude() float64 {
@@ -3941,7 +4019,7 @@ type LiveLocation struct {
 
 func (x *LiveLocation) Reset() {
 	*x = LiveLocation{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[55]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3953,7 +4031,7 @@ func (x *LiveLocation) String() string {
 func (*LiveLocation) ProtoMessage() {}
 
 func (x *LiveLocation) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[55]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3966,7 +4044,7 @@ func (x *LiveLocation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LiveLocation.ProtoReflect.Descriptor instead.
 func (*LiveLocation) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{55}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *LiveLocation) GetSeconds() uint32 {
@@ -3988,7 +4066,7 @@ type Contact struct {
 
 func (x *Contact) Reset() {
 	*x = Contact{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[56]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4000,7 +4078,7 @@ func (x *Contact) String() string {
 func (*Contact) ProtoMessage() {}
 
 func (x *Contact) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[56]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4013,7 +4091,7 @@ func (x *Contact) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Contact.ProtoReflect.Descriptor instead.
 func (*Contact) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{56}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *Contact) GetName() string {
@@ -4048,7 +4126,7 @@ type Custom struct {
 
 func (x *Custom) Reset() {
 	*x = Custom{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[57]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4060,7 +4138,7 @@ func (x *Custom) String() string {
 func (*Custom) ProtoMessage() {}
 
 func (x *Custom) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[57]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4073,7 +4151,7 @@ func (x *Custom) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Custom.ProtoReflect.Descriptor instead.
 func (*Custom) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{57}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *Custom) GetType() string {
@@ -4105,7 +4183,7 @@ type Forwarded struct {
 
 func (x *Forwarded) Reset() {
 	*x = Forwarded{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[58]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4117,7 +4195,7 @@ func (x *Forwarded) String() string {
 func (*Forwarded) ProtoMessage() {}
 
 func (x *Forwarded) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[58]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4130,7 +4208,7 @@ func (x *Forwarded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Forwarded.ProtoReflect.Descriptor instead.
 func (*Forwarded) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{58}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *Forwarded) GetBy() string {
@@ -4186,7 +4264,7 @@ type MessageSent struct {
 
 func (x *MessageSent) Reset() {
 	*x = MessageSent{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[59]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4198,7 +4276,7 @@ func (x *MessageSent) String() string {
 func (*MessageSent) ProtoMessage() {}
 
 func (x *MessageSent) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[59]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4211,7 +4289,7 @@ func (x *MessageSent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageSent.ProtoReflect.Descriptor instead.
 func (*MessageSent) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{59}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *MessageSent) GetContent() *Content {
@@ -4342,7 +4420,7 @@ type Generated struct {
 
 func (x *Generated) Reset() {
 	*x = Generated{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[60]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4354,7 +4432,7 @@ func (x *Generated) String() string {
 func (*Generated) ProtoMessage() {}
 
 func (x *Generated) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[60]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4367,7 +4445,7 @@ func (x *Generated) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Generated.ProtoReflect.Descriptor instead.
 func (*Generated) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{60}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *Generated) GetProvider() string {
@@ -4430,7 +4508,7 @@ type ForwardedCopies struct {
 
 func (x *ForwardedCopies) Reset() {
 	*x = ForwardedCopies{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[61]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4442,7 +4520,7 @@ func (x *ForwardedCopies) String() string {
 func (*ForwardedCopies) ProtoMessage() {}
 
 func (x *ForwardedCopies) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[61]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4455,7 +4533,7 @@ func (x *ForwardedCopies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardedCopies.ProtoReflect.Descriptor instead.
 func (*ForwardedCopies) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{61}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *ForwardedCopies) GetCopies() []*ForwardedCopy {
@@ -4475,7 +4553,7 @@ type ForwardedCopy struct {
 
 func (x *ForwardedCopy) Reset() {
 	*x = ForwardedCopy{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[62]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4487,7 +4565,7 @@ func (x *ForwardedCopy) String() string {
 func (*ForwardedCopy) ProtoMessage() {}
 
 func (x *ForwardedCopy) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[62]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4500,7 +4578,7 @@ func (x *ForwardedCopy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardedCopy.ProtoReflect.Descriptor instead.
 func (*ForwardedCopy) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{62}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *ForwardedCopy) GetConversationId() uint64 {
@@ -4528,7 +4606,7 @@ type ForwardedFrom struct {
 
 func (x *ForwardedFrom) Reset() {
 	*x = ForwardedFrom{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[63]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4540,7 +4618,7 @@ func (x *ForwardedFrom) String() string {
 func (*ForwardedFrom) ProtoMessage() {}
 
 func (x *ForwardedFrom) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[63]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4553,7 +4631,7 @@ func (x *ForwardedFrom) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardedFrom.ProtoReflect.Descriptor instead.
 func (*ForwardedFrom) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{63}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *ForwardedFrom) GetConversationId() uint64 {
@@ -4582,7 +4660,7 @@ type ForwardingEnded struct {
 
 func (x *ForwardingEnded) Reset() {
 	*x = ForwardingEnded{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[64]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4594,7 +4672,7 @@ func (x *ForwardingEnded) String() string {
 func (*ForwardingEnded) ProtoMessage() {}
 
 func (x *ForwardingEnded) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[64]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4607,7 +4685,7 @@ func (x *ForwardingEnded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardingEnded.ProtoReflect.Descriptor instead.
 func (*ForwardingEnded) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{64}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *ForwardingEnded) GetFrom() uint64 {
@@ -4637,7 +4715,7 @@ type MessageEdited struct {
 
 func (x *MessageEdited) Reset() {
 	*x = MessageEdited{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[65]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4649,7 +4727,7 @@ func (x *MessageEdited) String() string {
 func (*MessageEdited) ProtoMessage() {}
 
 func (x *MessageEdited) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[65]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4662,7 +4740,7 @@ func (x *MessageEdited) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageEdited.ProtoReflect.Descriptor instead.
 func (*MessageEdited) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{65}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *MessageEdited) GetSeq() uint64 {
@@ -4690,7 +4768,7 @@ type MessageRevoked struct {
 
 func (x *MessageRevoked) Reset() {
 	*x = MessageRevoked{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[66]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4702,7 +4780,7 @@ func (x *MessageRevoked) String() string {
 func (*MessageRevoked) ProtoMessage() {}
 
 func (x *MessageRevoked) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[66]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4715,7 +4793,7 @@ func (x *MessageRevoked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageRevoked.ProtoReflect.Descriptor instead.
 func (*MessageRevoked) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{66}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *MessageRevoked) GetSeq() uint64 {
@@ -4739,7 +4817,7 @@ type MessagesExpired struct {
 
 func (x *MessagesExpired) Reset() {
 	*x = MessagesExpired{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[67]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4751,7 +4829,7 @@ func (x *MessagesExpired) String() string {
 func (*MessagesExpired) ProtoMessage() {}
 
 func (x *MessagesExpired) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[67]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4764,7 +4842,7 @@ func (x *MessagesExpired) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessagesExpired.ProtoReflect.Descriptor instead.
 func (*MessagesExpired) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{67}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *MessagesExpired) GetFrom() uint64 {
@@ -4801,7 +4879,7 @@ type Album_Item struct {
 
 func (x *Album_Item) Reset() {
 	*x = Album_Item{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[68]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4813,7 +4891,7 @@ func (x *Album_Item) String() string {
 func (*Album_Item) ProtoMessage() {}
 
 func (x *Album_Item) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[68]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4826,7 +4904,7 @@ func (x *Album_Item) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Album_Item.ProtoReflect.Descriptor instead.
 func (*Album_Item) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{47, 0}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{48, 0}
 }
 
 func (x *Album_Item) GetType() isAlbum_Item_Type {
@@ -4874,7 +4952,7 @@ var File_actors_feature_messages_messages_proto protoreflect.FileDescriptor
 
 const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\n" +
-	"&actors/feature/messages/messages.proto\x12\akith.v1\x1a actors/conversation/markup.proto\x1a\x16actors/pb/kernel.proto\x1a\x17actors/pb/options.proto\"\x8b\x03\n" +
+	"&actors/feature/messages/messages.proto\x12\akith.v1\x1a actors/conversation/markup.proto\x1a\x16actors/pb/kernel.proto\x1a\x17actors/pb/options.proto\"\xae\x03\n" +
 	"\vSendRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
@@ -4886,7 +4964,14 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\vfile_source\x188 \x01(\v2\x13.kith.v1.FileSourceR\n" +
 	"fileSource\x12\x16\n" +
 	"\x06silent\x18\a \x01(\bR\x06silent\x122\n" +
-	"\x06markup\x18\b \x01(\v2\x14.kith.v1.ReplyMarkupB\x04\xb8\xb5\x18\x01R\x06markup\"\xbb\x01\n" +
+	"\x06markup\x18\b \x01(\v2\x14.kith.v1.ReplyMarkupB\x04\xb8\xb5\x18\x01R\x06markup\x12!\n" +
+	"\x03via\x18B \x01(\v2\x0f.kith.v1.ViaBotR\x03via\"\x90\x01\n" +
+	"\x06ViaBot\x12\x15\n" +
+	"\x06bot_id\x18\x01 \x01(\tR\x05botId\x122\n" +
+	"\x06markup\x18\x02 \x01(\v2\x14.kith.v1.ReplyMarkupB\x04\xb8\xb5\x18\x01R\x06markup\x12\x1d\n" +
+	"\n" +
+	"expires_at\x18\x03 \x01(\x03R\texpiresAt\x12\x1c\n" +
+	"\tsignature\x18\x04 \x01(\fR\tsignature\"\xbb\x01\n" +
 	"\aReaders\x12)\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x15.kith.v1.Readers.KindR\x04kind\x12\x19\n" +
 	"\buser_ids\x18\x02 \x03(\tR\auserIds\"j\n" +
@@ -5275,182 +5360,185 @@ func file_actors_feature_messages_messages_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_feature_messages_messages_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_actors_feature_messages_messages_proto_msgTypes = make([]protoimpl.MessageInfo, 69)
+var file_actors_feature_messages_messages_proto_msgTypes = make([]protoimpl.MessageInfo, 70)
 var file_actors_feature_messages_messages_proto_goTypes = []any{
 	(Readers_Kind)(0),                // 0: kith.v1.Readers.Kind
 	(Generated_Ending)(0),            // 1: kith.v1.Generated.Ending
 	(*SendRequest)(nil),              // 2: kith.v1.SendRequest
-	(*Readers)(nil),                  // 3: kith.v1.Readers
-	(*FileSource)(nil),               // 4: kith.v1.FileSource
-	(*SendResponse)(nil),             // 5: kith.v1.SendResponse
-	(*Reply)(nil),                    // 6: kith.v1.Reply
-	(*ForwardRequest)(nil),           // 7: kith.v1.ForwardRequest
-	(*ForwardResponse)(nil),          // 8: kith.v1.ForwardResponse
-	(*ReadForForwardRequest)(nil),    // 9: kith.v1.ReadForForwardRequest
-	(*ReadForForwardResponse)(nil),   // 10: kith.v1.ReadForForwardResponse
-	(*ForwardedMessage)(nil),         // 11: kith.v1.ForwardedMessage
-	(*IsProtectedRequest)(nil),       // 12: kith.v1.IsProtectedRequest
-	(*IsProtectedResponse)(nil),      // 13: kith.v1.IsProtectedResponse
-	(*MayAttributeRequest)(nil),      // 14: kith.v1.MayAttributeRequest
-	(*MayAttributeResponse)(nil),     // 15: kith.v1.MayAttributeResponse
-	(*RecordCopiesRequest)(nil),      // 16: kith.v1.RecordCopiesRequest
-	(*RecordCopiesResponse)(nil),     // 17: kith.v1.RecordCopiesResponse
-	(*RevokeCopiesRequest)(nil),      // 18: kith.v1.RevokeCopiesRequest
-	(*RevokeCopiesResponse)(nil),     // 19: kith.v1.RevokeCopiesResponse
-	(*RevokeCopiesPageRequest)(nil),  // 20: kith.v1.RevokeCopiesPageRequest
-	(*RevokeCopiesPageResponse)(nil), // 21: kith.v1.RevokeCopiesPageResponse
-	(*EraseCopiesPageRequest)(nil),   // 22: kith.v1.EraseCopiesPageRequest
-	(*EraseCopiesPageResponse)(nil),  // 23: kith.v1.EraseCopiesPageResponse
-	(*EditRequest)(nil),              // 24: kith.v1.EditRequest
-	(*EditResponse)(nil),             // 25: kith.v1.EditResponse
-	(*RevokeRequest)(nil),            // 26: kith.v1.RevokeRequest
-	(*RevokeResponse)(nil),           // 27: kith.v1.RevokeResponse
-	(*MessageLimitsRequest)(nil),     // 28: kith.v1.MessageLimitsRequest
-	(*MessageLimitsResponse)(nil),    // 29: kith.v1.MessageLimitsResponse
-	(*DeleteRequest)(nil),            // 30: kith.v1.DeleteRequest
-	(*DeleteResponse)(nil),           // 31: kith.v1.DeleteResponse
-	(*ClearHistoryRequest)(nil),      // 32: kith.v1.ClearHistoryRequest
-	(*ClearHistoryResponse)(nil),     // 33: kith.v1.ClearHistoryResponse
-	(*EraseClearedPageRequest)(nil),  // 34: kith.v1.EraseClearedPageRequest
-	(*EraseClearedPageResponse)(nil), // 35: kith.v1.EraseClearedPageResponse
-	(*HistoryRequest)(nil),           // 36: kith.v1.HistoryRequest
-	(*HistoryResponse)(nil),          // 37: kith.v1.HistoryResponse
-	(*Content)(nil),                  // 38: kith.v1.Content
-	(*Invoice)(nil),                  // 39: kith.v1.Invoice
-	(*LabeledPrice)(nil),             // 40: kith.v1.LabeledPrice
-	(*PaymentReceipt)(nil),           // 41: kith.v1.PaymentReceipt
-	(*Encrypted)(nil),                // 42: kith.v1.Encrypted
-	(*Text)(nil),                     // 43: kith.v1.Text
-	(*TextEntity)(nil),               // 44: kith.v1.TextEntity
-	(*Media)(nil),                    // 45: kith.v1.Media
-	(*Image)(nil),                    // 46: kith.v1.Image
-	(*Voice)(nil),                    // 47: kith.v1.Voice
-	(*Video)(nil),                    // 48: kith.v1.Video
-	(*Album)(nil),                    // 49: kith.v1.Album
-	(*Post)(nil),                     // 50: kith.v1.Post
-	(*SharedPost)(nil),               // 51: kith.v1.SharedPost
-	(*File)(nil),                     // 52: kith.v1.File
-	(*AudioTags)(nil),                // 53: kith.v1.AudioTags
-	(*Sticker)(nil),                  // 54: kith.v1.Sticker
-	(*Link)(nil),                     // 55: kith.v1.Link
-	(*Location)(nil),                 // 56: kith.v1.Location
-	(*LiveLocation)(nil),             // 57: kith.v1.LiveLocation
-	(*Contact)(nil),                  // 58: kith.v1.Contact
-	(*Custom)(nil),                   // 59: kith.v1.Custom
-	(*Forwarded)(nil),                // 60: kith.v1.Forwarded
-	(*MessageSent)(nil),              // 61: kith.v1.MessageSent
-	(*Generated)(nil),                // 62: kith.v1.Generated
-	(*ForwardedCopies)(nil),          // 63: kith.v1.ForwardedCopies
-	(*ForwardedCopy)(nil),            // 64: kith.v1.ForwardedCopy
-	(*ForwardedFrom)(nil),            // 65: kith.v1.ForwardedFrom
-	(*ForwardingEnded)(nil),          // 66: kith.v1.ForwardingEnded
-	(*MessageEdited)(nil),            // 67: kith.v1.MessageEdited
-	(*MessageRevoked)(nil),           // 68: kith.v1.MessageRevoked
-	(*MessagesExpired)(nil),          // 69: kith.v1.MessagesExpired
-	(*Album_Item)(nil),               // 70: kith.v1.Album.Item
-	(*ReplyMarkup)(nil),              // 71: kith.v1.ReplyMarkup
-	(*Event)(nil),                    // 72: kith.v1.Event
+	(*ViaBot)(nil),                   // 3: kith.v1.ViaBot
+	(*Readers)(nil),                  // 4: kith.v1.Readers
+	(*FileSource)(nil),               // 5: kith.v1.FileSource
+	(*SendResponse)(nil),             // 6: kith.v1.SendResponse
+	(*Reply)(nil),                    // 7: kith.v1.Reply
+	(*ForwardRequest)(nil),           // 8: kith.v1.ForwardRequest
+	(*ForwardResponse)(nil),          // 9: kith.v1.ForwardResponse
+	(*ReadForForwardRequest)(nil),    // 10: kith.v1.ReadForForwardRequest
+	(*ReadForForwardResponse)(nil),   // 11: kith.v1.ReadForForwardResponse
+	(*ForwardedMessage)(nil),         // 12: kith.v1.ForwardedMessage
+	(*IsProtectedRequest)(nil),       // 13: kith.v1.IsProtectedRequest
+	(*IsProtectedResponse)(nil),      // 14: kith.v1.IsProtectedResponse
+	(*MayAttributeRequest)(nil),      // 15: kith.v1.MayAttributeRequest
+	(*MayAttributeResponse)(nil),     // 16: kith.v1.MayAttributeResponse
+	(*RecordCopiesRequest)(nil),      // 17: kith.v1.RecordCopiesRequest
+	(*RecordCopiesResponse)(nil),     // 18: kith.v1.RecordCopiesResponse
+	(*RevokeCopiesRequest)(nil),      // 19: kith.v1.RevokeCopiesRequest
+	(*RevokeCopiesResponse)(nil),     // 20: kith.v1.RevokeCopiesResponse
+	(*RevokeCopiesPageRequest)(nil),  // 21: kith.v1.RevokeCopiesPageRequest
+	(*RevokeCopiesPageResponse)(nil), // 22: kith.v1.RevokeCopiesPageResponse
+	(*EraseCopiesPageRequest)(nil),   // 23: kith.v1.EraseCopiesPageRequest
+	(*EraseCopiesPageResponse)(nil),  // 24: kith.v1.EraseCopiesPageResponse
+	(*EditRequest)(nil),              // 25: kith.v1.EditRequest
+	(*EditResponse)(nil),             // 26: kith.v1.EditResponse
+	(*RevokeRequest)(nil),            // 27: kith.v1.RevokeRequest
+	(*RevokeResponse)(nil),           // 28: kith.v1.RevokeResponse
+	(*MessageLimitsRequest)(nil),     // 29: kith.v1.MessageLimitsRequest
+	(*MessageLimitsResponse)(nil),    // 30: kith.v1.MessageLimitsResponse
+	(*DeleteRequest)(nil),            // 31: kith.v1.DeleteRequest
+	(*DeleteResponse)(nil),           // 32: kith.v1.DeleteResponse
+	(*ClearHistoryRequest)(nil),      // 33: kith.v1.ClearHistoryRequest
+	(*ClearHistoryResponse)(nil),     // 34: kith.v1.ClearHistoryResponse
+	(*EraseClearedPageRequest)(nil),  // 35: kith.v1.EraseClearedPageRequest
+	(*EraseClearedPageResponse)(nil), // 36: kith.v1.EraseClearedPageResponse
+	(*HistoryRequest)(nil),           // 37: kith.v1.HistoryRequest
+	(*HistoryResponse)(nil),          // 38: kith.v1.HistoryResponse
+	(*Content)(nil),                  // 39: kith.v1.Content
+	(*Invoice)(nil),                  // 40: kith.v1.Invoice
+	(*LabeledPrice)(nil),             // 41: kith.v1.LabeledPrice
+	(*PaymentReceipt)(nil),           // 42: kith.v1.PaymentReceipt
+	(*Encrypted)(nil),                // 43: kith.v1.Encrypted
+	(*Text)(nil),                     // 44: kith.v1.Text
+	(*TextEntity)(nil),               // 45: kith.v1.TextEntity
+	(*Media)(nil),                    // 46: kith.v1.Media
+	(*Image)(nil),                    // 47: kith.v1.Image
+	(*Voice)(nil),                    // 48: kith.v1.Voice
+	(*Video)(nil),                    // 49: kith.v1.Video
+	(*Album)(nil),                    // 50: kith.v1.Album
+	(*Post)(nil),                     // 51: kith.v1.Post
+	(*SharedPost)(nil),               // 52: kith.v1.SharedPost
+	(*File)(nil),                     // 53: kith.v1.File
+	(*AudioTags)(nil),                // 54: kith.v1.AudioTags
+	(*Sticker)(nil),                  // 55: kith.v1.Sticker
+	(*Link)(nil),                     // 56: kith.v1.Link
+	(*Location)(nil),                 // 57: kith.v1.Location
+	(*LiveLocation)(nil),             // 58: kith.v1.LiveLocation
+	(*Contact)(nil),                  // 59: kith.v1.Contact
+	(*Custom)(nil),                   // 60: kith.v1.Custom
+	(*Forwarded)(nil),                // 61: kith.v1.Forwarded
+	(*MessageSent)(nil),              // 62: kith.v1.MessageSent
+	(*Generated)(nil),                // 63: kith.v1.Generated
+	(*ForwardedCopies)(nil),          // 64: kith.v1.ForwardedCopies
+	(*ForwardedCopy)(nil),            // 65: kith.v1.ForwardedCopy
+	(*ForwardedFrom)(nil),            // 66: kith.v1.ForwardedFrom
+	(*ForwardingEnded)(nil),          // 67: kith.v1.ForwardingEnded
+	(*MessageEdited)(nil),            // 68: kith.v1.MessageEdited
+	(*MessageRevoked)(nil),           // 69: kith.v1.MessageRevoked
+	(*MessagesExpired)(nil),          // 70: kith.v1.MessagesExpired
+	(*Album_Item)(nil),               // 71: kith.v1.Album.Item
+	(*ReplyMarkup)(nil),              // 72: kith.v1.ReplyMarkup
+	(*Event)(nil),                    // 73: kith.v1.Event
 }
 var file_actors_feature_messages_messages_proto_depIdxs = []int32{
-	38, // 0: kith.v1.SendRequest.content:type_name -> kith.v1.Content
-	6,  // 1: kith.v1.SendRequest.reply:type_name -> kith.v1.Reply
-	3,  // 2: kith.v1.SendRequest.readers:type_name -> kith.v1.Readers
-	4,  // 3: kith.v1.SendRequest.file_source:type_name -> kith.v1.FileSource
-	71, // 4: kith.v1.SendRequest.markup:type_name -> kith.v1.ReplyMarkup
-	0,  // 5: kith.v1.Readers.kind:type_name -> kith.v1.Readers.Kind
-	11, // 6: kith.v1.ReadForForwardResponse.messages:type_name -> kith.v1.ForwardedMessage
-	38, // 7: kith.v1.ForwardedMessage.content:type_name -> kith.v1.Content
-	60, // 8: kith.v1.ForwardedMessage.forwarded:type_name -> kith.v1.Forwarded
-	62, // 9: kith.v1.ForwardedMessage.generated:type_name -> kith.v1.Generated
-	64, // 10: kith.v1.RecordCopiesRequest.copies:type_name -> kith.v1.ForwardedCopy
-	38, // 11: kith.v1.EditRequest.content:type_name -> kith.v1.Content
-	71, // 12: kith.v1.EditRequest.markup:type_name -> kith.v1.ReplyMarkup
-	72, // 13: kith.v1.HistoryResponse.events:type_name -> kith.v1.Event
-	43, // 14: kith.v1.Content.text:type_name -> kith.v1.Text
-	46, // 15: kith.v1.Content.image:type_name -> kith.v1.Image
-	47, // 16: kith.v1.Content.voice:type_name -> kith.v1.Voice
-	48, // 17: kith.v1.Content.video:type_name -> kith.v1.Video
-	52, // 18: kith.v1.Content.file:type_name -> kith.v1.File
-	54, // 19: kith.v1.Content.sticker:type_name -> kith.v1.Sticker
-	55, // 20: kith.v1.Content.link:type_name -> kith.v1.Link
-	56, // 21: kith.v1.Content.location:type_name -> kith.v1.Location
-	58, // 22: kith.v1.Content.contact:type_name -> kith.v1.Contact
-	59, // 23: kith.v1.Content.custom:type_name -> kith.v1.Custom
-	49, // 24: kith.v1.Content.album:type_name -> kith.v1.Album
-	57, // 25: kith.v1.Content.live:type_name -> kith.v1.LiveLocation
-	50, // 26: kith.v1.Content.post:type_name -> kith.v1.Post
-	51, // 27: kith.v1.Content.shared_post:type_name -> kith.v1.SharedPost
-	42, // 28: kith.v1.Content.encrypted:type_name -> kith.v1.Encrypted
-	39, // 29: kith.v1.Content.invoice:type_name -> kith.v1.Invoice
-	41, // 30: kith.v1.Content.payment_receipt:type_name -> kith.v1.PaymentReceipt
-	46, // 31: kith.v1.Invoice.photo:type_name -> kith.v1.Image
-	40, // 32: kith.v1.Invoice.prices:type_name -> kith.v1.LabeledPrice
-	44, // 33: kith.v1.Text.entities:type_name -> kith.v1.TextEntity
-	55, // 34: kith.v1.Text.preview:type_name -> kith.v1.Link
-	45, // 35: kith.v1.Image.media:type_name -> kith.v1.Media
-	44, // 36: kith.v1.Image.caption_entities:type_name -> kith.v1.TextEntity
-	45, // 37: kith.v1.Voice.media:type_name -> kith.v1.Media
-	44, // 38: kith.v1.Voice.caption_entities:type_name -> kith.v1.TextEntity
-	45, // 39: kith.v1.Video.media:type_name -> kith.v1.Media
-	46, // 40: kith.v1.Video.poster:type_name -> kith.v1.Image
-	44, // 41: kith.v1.Video.caption_entities:type_name -> kith.v1.TextEntity
-	70, // 42: kith.v1.Album.items:type_name -> kith.v1.Album.Item
-	44, // 43: kith.v1.Album.caption_entities:type_name -> kith.v1.TextEntity
-	43, // 44: kith.v1.Post.text:type_name -> kith.v1.Text
-	70, // 45: kith.v1.Post.items:type_name -> kith.v1.Album.Item
-	55, // 46: kith.v1.Post.link:type_name -> kith.v1.Link
-	45, // 47: kith.v1.File.media:type_name -> kith.v1.Media
-	44, // 48: kith.v1.File.caption_entities:type_name -> kith.v1.TextEntity
-	53, // 49: kith.v1.File.audio:type_name -> kith.v1.AudioTags
-	45, // 50: kith.v1.Sticker.media:type_name -> kith.v1.Media
-	45, // 51: kith.v1.Link.media:type_name -> kith.v1.Media
-	38, // 52: kith.v1.MessageSent.content:type_name -> kith.v1.Content
-	61, // 53: kith.v1.MessageSent.replied:type_name -> kith.v1.MessageSent
-	60, // 54: kith.v1.MessageSent.forwarded:type_name -> kith.v1.Forwarded
-	62, // 55: kith.v1.MessageSent.generated:type_name -> kith.v1.Generated
-	71, // 56: kith.v1.MessageSent.markup:type_name -> kith.v1.ReplyMarkup
-	1,  // 57: kith.v1.Generated.ending:type_name -> kith.v1.Generated.Ending
-	64, // 58: kith.v1.ForwardedCopies.copies:type_name -> kith.v1.ForwardedCopy
-	61, // 59: kith.v1.MessageEdited.message:type_name -> kith.v1.MessageSent
-	46, // 60: kith.v1.Album.Item.image:type_name -> kith.v1.Image
-	48, // 61: kith.v1.Album.Item.video:type_name -> kith.v1.Video
-	2,  // 62: kith.v1.Messages.Send:input_type -> kith.v1.SendRequest
-	24, // 63: kith.v1.Messages.Edit:input_type -> kith.v1.EditRequest
-	26, // 64: kith.v1.Messages.Revoke:input_type -> kith.v1.RevokeRequest
-	30, // 65: kith.v1.Messages.Delete:input_type -> kith.v1.DeleteRequest
-	32, // 66: kith.v1.Messages.ClearHistory:input_type -> kith.v1.ClearHistoryRequest
-	34, // 67: kith.v1.Messages.EraseClearedPage:input_type -> kith.v1.EraseClearedPageRequest
-	7,  // 68: kith.v1.Messages.Forward:input_type -> kith.v1.ForwardRequest
-	9,  // 69: kith.v1.Messages.ReadForForward:input_type -> kith.v1.ReadForForwardRequest
-	12, // 70: kith.v1.Messages.IsProtected:input_type -> kith.v1.IsProtectedRequest
-	14, // 71: kith.v1.Messages.MayAttribute:input_type -> kith.v1.MayAttributeRequest
-	16, // 72: kith.v1.Messages.RecordCopies:input_type -> kith.v1.RecordCopiesRequest
-	18, // 73: kith.v1.Messages.RevokeCopies:input_type -> kith.v1.RevokeCopiesRequest
-	20, // 74: kith.v1.Messages.RevokeCopiesPage:input_type -> kith.v1.RevokeCopiesPageRequest
-	22, // 75: kith.v1.Messages.EraseCopiesPage:input_type -> kith.v1.EraseCopiesPageRequest
-	28, // 76: kith.v1.Messages.Limits:input_type -> kith.v1.MessageLimitsRequest
-	36, // 77: kith.v1.Messages.History:input_type -> kith.v1.HistoryRequest
-	5,  // 78: kith.v1.Messages.Send:output_type -> kith.v1.SendResponse
-	25, // 79: kith.v1.Messages.Edit:output_type -> kith.v1.EditResponse
-	27, // 80: kith.v1.Messages.Revoke:output_type -> kith.v1.RevokeResponse
-	31, // 81: kith.v1.Messages.Delete:output_type -> kith.v1.DeleteResponse
-	33, // 82: kith.v1.Messages.ClearHistory:output_type -> kith.v1.ClearHistoryResponse
-	35, // 83: kith.v1.Messages.EraseClearedPage:output_type -> kith.v1.EraseClearedPageResponse
-	8,  // 84: kith.v1.Messages.Forward:output_type -> kith.v1.ForwardResponse
-	10, // 85: kith.v1.Messages.ReadForForward:output_type -> kith.v1.ReadForForwardResponse
-	13, // 86: kith.v1.Messages.IsProtected:output_type -> kith.v1.IsProtectedResponse
-	15, // 87: kith.v1.Messages.MayAttribute:output_type -> kith.v1.MayAttributeResponse
-	17, // 88: kith.v1.Messages.RecordCopies:output_type -> kith.v1.RecordCopiesResponse
-	19, // 89: kith.v1.Messages.RevokeCopies:output_type -> kith.v1.RevokeCopiesResponse
-	21, // 90: kith.v1.Messages.RevokeCopiesPage:output_type -> kith.v1.RevokeCopiesPageResponse
-	23, // 91: kith.v1.Messages.EraseCopiesPage:output_type -> kith.v1.EraseCopiesPageResponse
-	29, // 92: kith.v1.Messages.Limits:output_type -> kith.v1.MessageLimitsResponse
-	37, // 93: kith.v1.Messages.History:output_type -> kith.v1.HistoryResponse
-	78, // [78:94] is the sub-list for method output_type
-	62, // [62:78] is the sub-list for method input_type
-	62, // [62:62] is the sub-list for extension type_name
-	62, // [62:62] is the sub-list for extension extendee
-	0,  // [0:62] is the sub-list for field type_name
+	39, // 0: kith.v1.SendRequest.content:type_name -> kith.v1.Content
+	7,  // 1: kith.v1.SendRequest.reply:type_name -> kith.v1.Reply
+	4,  // 2: kith.v1.SendRequest.readers:type_name -> kith.v1.Readers
+	5,  // 3: kith.v1.SendRequest.file_source:type_name -> kith.v1.FileSource
+	72, // 4: kith.v1.SendRequest.markup:type_name -> kith.v1.ReplyMarkup
+	3,  // 5: kith.v1.SendRequest.via:type_name -> kith.v1.ViaBot
+	72, // 6: kith.v1.ViaBot.markup:type_name -> kith.v1.ReplyMarkup
+	0,  // 7: kith.v1.Readers.kind:type_name -> kith.v1.Readers.Kind
+	12, // 8: kith.v1.ReadForForwardResponse.messages:type_name -> kith.v1.ForwardedMessage
+	39, // 9: kith.v1.ForwardedMessage.content:type_name -> kith.v1.Content
+	61, // 10: kith.v1.ForwardedMessage.forwarded:type_name -> kith.v1.Forwarded
+	63, // 11: kith.v1.ForwardedMessage.generated:type_name -> kith.v1.Generated
+	65, // 12: kith.v1.RecordCopiesRequest.copies:type_name -> kith.v1.ForwardedCopy
+	39, // 13: kith.v1.EditRequest.content:type_name -> kith.v1.Content
+	72, // 14: kith.v1.EditRequest.markup:type_name -> kith.v1.ReplyMarkup
+	73, // 15: kith.v1.HistoryResponse.events:type_name -> kith.v1.Event
+	44, // 16: kith.v1.Content.text:type_name -> kith.v1.Text
+	47, // 17: kith.v1.Content.image:type_name -> kith.v1.Image
+	48, // 18: kith.v1.Content.voice:type_name -> kith.v1.Voice
+	49, // 19: kith.v1.Content.video:type_name -> kith.v1.Video
+	53, // 20: kith.v1.Content.file:type_name -> kith.v1.File
+	55, // 21: kith.v1.Content.sticker:type_name -> kith.v1.Sticker
+	56, // 22: kith.v1.Content.link:type_name -> kith.v1.Link
+	57, // 23: kith.v1.Content.location:type_name -> kith.v1.Location
+	59, // 24: kith.v1.Content.contact:type_name -> kith.v1.Contact
+	60, // 25: kith.v1.Content.custom:type_name -> kith.v1.Custom
+	50, // 26: kith.v1.Content.album:type_name -> kith.v1.Album
+	58, // 27: kith.v1.Content.live:type_name -> kith.v1.LiveLocation
+	51, // 28: kith.v1.Content.post:type_name -> kith.v1.Post
+	52, // 29: kith.v1.Content.shared_post:type_name -> kith.v1.SharedPost
+	43, // 30: kith.v1.Content.encrypted:type_name -> kith.v1.Encrypted
+	40, // 31: kith.v1.Content.invoice:type_name -> kith.v1.Invoice
+	42, // 32: kith.v1.Content.payment_receipt:type_name -> kith.v1.PaymentReceipt
+	47, // 33: kith.v1.Invoice.photo:type_name -> kith.v1.Image
+	41, // 34: kith.v1.Invoice.prices:type_name -> kith.v1.LabeledPrice
+	45, // 35: kith.v1.Text.entities:type_name -> kith.v1.TextEntity
+	56, // 36: kith.v1.Text.preview:type_name -> kith.v1.Link
+	46, // 37: kith.v1.Image.media:type_name -> kith.v1.Media
+	45, // 38: kith.v1.Image.caption_entities:type_name -> kith.v1.TextEntity
+	46, // 39: kith.v1.Voice.media:type_name -> kith.v1.Media
+	45, // 40: kith.v1.Voice.caption_entities:type_name -> kith.v1.TextEntity
+	46, // 41: kith.v1.Video.media:type_name -> kith.v1.Media
+	47, // 42: kith.v1.Video.poster:type_name -> kith.v1.Image
+	45, // 43: kith.v1.Video.caption_entities:type_name -> kith.v1.TextEntity
+	71, // 44: kith.v1.Album.items:type_name -> kith.v1.Album.Item
+	45, // 45: kith.v1.Album.caption_entities:type_name -> kith.v1.TextEntity
+	44, // 46: kith.v1.Post.text:type_name -> kith.v1.Text
+	71, // 47: kith.v1.Post.items:type_name -> kith.v1.Album.Item
+	56, // 48: kith.v1.Post.link:type_name -> kith.v1.Link
+	46, // 49: kith.v1.File.media:type_name -> kith.v1.Media
+	45, // 50: kith.v1.File.caption_entities:type_name -> kith.v1.TextEntity
+	54, // 51: kith.v1.File.audio:type_name -> kith.v1.AudioTags
+	46, // 52: kith.v1.Sticker.media:type_name -> kith.v1.Media
+	46, // 53: kith.v1.Link.media:type_name -> kith.v1.Media
+	39, // 54: kith.v1.MessageSent.content:type_name -> kith.v1.Content
+	62, // 55: kith.v1.MessageSent.replied:type_name -> kith.v1.MessageSent
+	61, // 56: kith.v1.MessageSent.forwarded:type_name -> kith.v1.Forwarded
+	63, // 57: kith.v1.MessageSent.generated:type_name -> kith.v1.Generated
+	72, // 58: kith.v1.MessageSent.markup:type_name -> kith.v1.ReplyMarkup
+	1,  // 59: kith.v1.Generated.ending:type_name -> kith.v1.Generated.Ending
+	65, // 60: kith.v1.ForwardedCopies.copies:type_name -> kith.v1.ForwardedCopy
+	62, // 61: kith.v1.MessageEdited.message:type_name -> kith.v1.MessageSent
+	47, // 62: kith.v1.Album.Item.image:type_name -> kith.v1.Image
+	49, // 63: kith.v1.Album.Item.video:type_name -> kith.v1.Video
+	2,  // 64: kith.v1.Messages.Send:input_type -> kith.v1.SendRequest
+	25, // 65: kith.v1.Messages.Edit:input_type -> kith.v1.EditRequest
+	27, // 66: kith.v1.Messages.Revoke:input_type -> kith.v1.RevokeRequest
+	31, // 67: kith.v1.Messages.Delete:input_type -> kith.v1.DeleteRequest
+	33, // 68: kith.v1.Messages.ClearHistory:input_type -> kith.v1.ClearHistoryRequest
+	35, // 69: kith.v1.Messages.EraseClearedPage:input_type -> kith.v1.EraseClearedPageRequest
+	8,  // 70: kith.v1.Messages.Forward:input_type -> kith.v1.ForwardRequest
+	10, // 71: kith.v1.Messages.ReadForForward:input_type -> kith.v1.ReadForForwardRequest
+	13, // 72: kith.v1.Messages.IsProtected:input_type -> kith.v1.IsProtectedRequest
+	15, // 73: kith.v1.Messages.MayAttribute:input_type -> kith.v1.MayAttributeRequest
+	17, // 74: kith.v1.Messages.RecordCopies:input_type -> kith.v1.RecordCopiesRequest
+	19, // 75: kith.v1.Messages.RevokeCopies:input_type -> kith.v1.RevokeCopiesRequest
+	21, // 76: kith.v1.Messages.RevokeCopiesPage:input_type -> kith.v1.RevokeCopiesPageRequest
+	23, // 77: kith.v1.Messages.EraseCopiesPage:input_type -> kith.v1.EraseCopiesPageRequest
+	29, // 78: kith.v1.Messages.Limits:input_type -> kith.v1.MessageLimitsRequest
+	37, // 79: kith.v1.Messages.History:input_type -> kith.v1.HistoryRequest
+	6,  // 80: kith.v1.Messages.Send:output_type -> kith.v1.SendResponse
+	26, // 81: kith.v1.Messages.Edit:output_type -> kith.v1.EditResponse
+	28, // 82: kith.v1.Messages.Revoke:output_type -> kith.v1.RevokeResponse
+	32, // 83: kith.v1.Messages.Delete:output_type -> kith.v1.DeleteResponse
+	34, // 84: kith.v1.Messages.ClearHistory:output_type -> kith.v1.ClearHistoryResponse
+	36, // 85: kith.v1.Messages.EraseClearedPage:output_type -> kith.v1.EraseClearedPageResponse
+	9,  // 86: kith.v1.Messages.Forward:output_type -> kith.v1.ForwardResponse
+	11, // 87: kith.v1.Messages.ReadForForward:output_type -> kith.v1.ReadForForwardResponse
+	14, // 88: kith.v1.Messages.IsProtected:output_type -> kith.v1.IsProtectedResponse
+	16, // 89: kith.v1.Messages.MayAttribute:output_type -> kith.v1.MayAttributeResponse
+	18, // 90: kith.v1.Messages.RecordCopies:output_type -> kith.v1.RecordCopiesResponse
+	20, // 91: kith.v1.Messages.RevokeCopies:output_type -> kith.v1.RevokeCopiesResponse
+	22, // 92: kith.v1.Messages.RevokeCopiesPage:output_type -> kith.v1.RevokeCopiesPageResponse
+	24, // 93: kith.v1.Messages.EraseCopiesPage:output_type -> kith.v1.EraseCopiesPageResponse
+	30, // 94: kith.v1.Messages.Limits:output_type -> kith.v1.MessageLimitsResponse
+	38, // 95: kith.v1.Messages.History:output_type -> kith.v1.HistoryResponse
+	80, // [80:96] is the sub-list for method output_type
+	64, // [64:80] is the sub-list for method input_type
+	64, // [64:64] is the sub-list for extension type_name
+	64, // [64:64] is the sub-list for extension extendee
+	0,  // [0:64] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_messages_messages_proto_init() }
@@ -5461,13 +5549,13 @@ func file_actors_feature_messages_messages_proto_init() {
 	file_actors_conversation_markup_proto_init()
 	file_actors_pb_kernel_proto_init()
 	file_actors_pb_options_proto_init()
-	file_actors_feature_messages_messages_proto_msgTypes[34].OneofWrappers = []any{
+	file_actors_feature_messages_messages_proto_msgTypes[35].OneofWrappers = []any{
 		(*HistoryRequest_Before)(nil),
 		(*HistoryRequest_After)(nil),
 		(*HistoryRequest_Around)(nil),
 		(*HistoryRequest_At)(nil),
 	}
-	file_actors_feature_messages_messages_proto_msgTypes[36].OneofWrappers = []any{
+	file_actors_feature_messages_messages_proto_msgTypes[37].OneofWrappers = []any{
 		(*Content_Text)(nil),
 		(*Content_Image)(nil),
 		(*Content_Voice)(nil),
@@ -5486,7 +5574,7 @@ func file_actors_feature_messages_messages_proto_init() {
 		(*Content_Invoice)(nil),
 		(*Content_PaymentReceipt)(nil),
 	}
-	file_actors_feature_messages_messages_proto_msgTypes[68].OneofWrappers = []any{
+	file_actors_feature_messages_messages_proto_msgTypes[69].OneofWrappers = []any{
 		(*Album_Item_Image)(nil),
 		(*Album_Item_Video)(nil),
 	}
@@ -5496,7 +5584,7 @@ func file_actors_feature_messages_messages_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_messages_messages_proto_rawDesc), len(file_actors_feature_messages_messages_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   69,
+			NumMessages:   70,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

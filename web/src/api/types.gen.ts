@@ -1145,6 +1145,30 @@ export interface Methods {
    * new guardian.
    */
   'Guardians.Withdraw': [WithdrawGuardianRequest, WithdrawGuardianResponse];
+  /**
+   * Allow records the caller's consent to send queries to a bot. First warn the user that the bot receives
+   * what they type. A user can allow 100 bots; beyond that, the oldest consent is revoked.
+   */
+  'Inline.Allow': [AllowInlineBotRequest, AllowInlineBotResponse];
+  /** Revoke withdraws the caller's consent for a bot, and deletes the bot's rating. */
+  'Inline.Revoke': [RevokeInlineBotRequest, RevokeInlineBotResponse];
+  /** List returns the bots that the caller has allowed, and the ones to suggest when a message starts with "@". */
+  'Inline.List': [ListInlineBotsRequest, ListInlineBotsResponse];
+  /**
+   * Query sends a query to a bot, and returns its results. The bot learns the caller's name and username and
+   * the type of the chat, but not which chat it is.
+   *
+   * It fails with `inline_bot_not_allowed` without consent. It fails with `inline_query_unanswered` after 10
+   * seconds, or when the caller's next query replaces it.
+   */
+  'Inline.Query': [InlineQueryRequest, InlineQueryResponse];
+  /** Thumbnail returns a result's thumbnail. The server fetches it, so the bot never sees the user's IP address. */
+  'Inline.Thumbnail': [InlineThumbnailRequest, InlineThumbnailResponse];
+  /**
+   * Prepare returns the message for a result. Pass its fields unchanged to Messages.Send within an hour. If
+   * the result has a file, Prepare stores a copy as one of the caller's files.
+   */
+  'Inline.Prepare': [PrepareInlineResultRequest, InlineMessage];
   /** Status returns the caller's identity and addresses, and whether the tenant offers encryption. */
   'Keys.Status': [KeyStatusRequest, KeyStatusResponse];
   /**
@@ -1715,8 +1739,8 @@ export interface Methods {
    */
   'Search.Frequent': [FrequentRequest, FrequentResponse];
   /**
-   * SetFrequent turns the caller's list of frequent chats on or off. After it is turned back on, only new
-   * messages count.
+   * SetFrequent turns the caller's lists of frequent chats and inline bots on or off. After they are turned
+   * back on, only new messages count.
    */
   'Search.SetFrequent': [SetFrequentRequest, SetFrequentResponse];
   /**
@@ -2100,6 +2124,7 @@ export type Query =
   | 'Groups.AdminLog'
   | 'Guardians.Show'
   | 'Guardians.List'
+  | 'Inline.List'
   | 'Keys.Status'
   | 'Keys.Get'
   | 'Mailbox.Read'
@@ -2202,6 +2227,7 @@ export interface Events {
   ProcessingRestrictionChanged: ProcessingRestrictionChanged;
   CaseQueued: CaseQueued;
   CaseDeadlineAlert: CaseDeadlineAlert;
+  BotDraftChanged: BotDraftChanged;
   PollVoted: PollVoted;
   PollClosed: PollClosed;
   OwnBotsChanged: OwnBotsChanged;
@@ -2267,6 +2293,8 @@ export interface Events {
   InvitationEnded: InvitationEnded;
   GuardianChanged: GuardianChanged;
   WardsChanged: WardsChanged;
+  InlineQueryStarted: InlineQueryStarted;
+  InlineQueryAnswered: InlineQueryAnswered;
   KeysChanged: KeysChanged;
   MailboxChanged: MailboxChanged;
   LiveMoved: LiveMoved;
@@ -2326,6 +2354,7 @@ export interface Events {
 export type Signal =
   | 'AccessChanged'
   | 'AnswerChunk'
+  | 'BotDraftChanged'
   | 'CallbackAnswered'
   | 'BotUpdatesPending'
   | 'BotPollStarted'
@@ -2339,6 +2368,8 @@ export type Signal =
   | 'RosterChanged'
   | 'OwnRightsChanged'
   | 'JoinRequestsChanged'
+  | 'InlineQueryStarted'
+  | 'InlineQueryAnswered'
   | 'MailboxChanged'
   | 'LiveMoved'
   | 'CameNear'
@@ -2708,6 +2739,20 @@ export interface SendRequest {
   silent?: boolean;
   /** Only bots can set it. */
   markup?: ReplyMarkup;
+  /** For an inline bot's result, the value from Inline.Prepare. */
+  via?: ViaBot;
+}
+
+/**
+ * ViaBot proves that an inline bot has offered a message to its sender. If it or the content is modified, sending
+ * fails with `inline_result_expired`.
+ */
+export interface ViaBot {
+  bot_id?: string;
+  markup?: ReplyMarkup;
+  /** Unix milliseconds. */
+  expires_at?: number;
+  signature?: string;
 }
 
 export type ReadersKind =
@@ -4965,6 +5010,17 @@ export interface UserTokenResponse {
   access_token?: string;
 }
 
+/**
+ * BotDraftChanged is sent to a user while a bot generates a message for their direct conversation. Show it
+ * for 30 seconds, or until the bot's next draft or message.
+ */
+export interface BotDraftChanged {
+  /** The whole text so far. If it is empty, show a placeholder such as "Thinking…". */
+  text?: Text;
+  /** The conversation's last seq. Ignore the draft if the bot has sent a later message. */
+  after_seq?: number;
+}
+
 export interface CreatePollRequest {
   conversation_id: number;
   request_id?: string;
@@ -5326,6 +5382,8 @@ export interface BotUpdate {
   members?: number[];
   query_id?: string;
   callback_data?: string;
+  /** Replaces `seq` if the button is on a message that was sent via the bot. */
+  inline_message_id?: string;
   /** The 1-based options of a vote. Empty if it was retracted. */
   poll_options?: number[];
   old_status?: BotUpdateStatus;
@@ -8947,6 +9005,102 @@ export type GuardianChanged = Record<string, never>;
 
 /** WardsChanged is sent to a guardian's devices when one of their guardianships starts, changes or ends. */
 export type WardsChanged = Record<string, never>;
+
+export interface AllowInlineBotRequest {
+  request_id?: string;
+  bot_id?: string;
+}
+
+export type AllowInlineBotResponse = Record<string, never>;
+
+export interface RevokeInlineBotRequest {
+  request_id?: string;
+  bot_id?: string;
+}
+
+export type RevokeInlineBotResponse = Record<string, never>;
+
+export type ListInlineBotsRequest = Record<string, never>;
+
+export interface ListInlineBotsResponse {
+  /** Sorted by ID. */
+  allowed?: BotInfo[];
+  /**
+   * The IDs of the allowed bots whose results the caller sends most, best first. Search.SetFrequent turns
+   * this list off and deletes its data.
+   */
+  frequent_ids?: string[];
+}
+
+export interface InlineQueryRequest {
+  bot_id?: string;
+  /** The chat in which the user is typing. */
+  conversation_id?: number;
+  /** Up to 256 characters. It can be empty. */
+  query?: string;
+  /** The `next_offset` of the previous page. */
+  offset?: string;
+}
+
+export interface InlineQueryResponse {
+  /** Up to 50. */
+  results?: InlineResult[];
+  /** Empty on the last page. */
+  next_offset?: string;
+  /** If set, show a button with this text, which sends "/start " and `start_parameter` to the bot in a direct chat. */
+  button_text?: string;
+  start_parameter?: string;
+}
+
+/** An InlineResult is a message that a bot offers. Its tokens work only for the caller, and for an hour. */
+export interface InlineResult {
+  /** The type in the Telegram Bot API, such as "article", "photo" or "gif". */
+  type?: string;
+  /** Can be empty for an image. */
+  title?: string;
+  description?: string;
+  /** For Prepare. */
+  token?: string;
+  /** For Thumbnail. Empty if the result has no thumbnail. */
+  thumbnail_token?: string;
+}
+
+export interface InlineThumbnailRequest {
+  token?: string;
+}
+
+export interface InlineThumbnailResponse {
+  /** Up to 1 MiB. */
+  image?: string;
+  mime?: string;
+}
+
+export interface PrepareInlineResultRequest {
+  token?: string;
+}
+
+/** An InlineMessage contains the fields of a SendRequest that sends an inline result. */
+export interface InlineMessage {
+  content?: Content;
+  via?: ViaBot;
+}
+
+/** InlineQueryStarted carries a query to the node that delivers the bot's updates. Clients never receive it. */
+export interface InlineQueryStarted {
+  query_id?: string;
+  /** The bot's user number. */
+  bot?: number;
+  query?: string;
+  offset?: string;
+  /** As in the Telegram Bot API. */
+  chat_type?: string;
+}
+
+/** InlineQueryAnswered carries results to the node where the user is waiting. Clients never receive it. */
+export interface InlineQueryAnswered {
+  query_id?: string;
+  response?: InlineQueryResponse;
+}
 
 /** DeviceAddress identifies one key store of a user. */
 export interface DeviceAddress {
