@@ -13,11 +13,18 @@ interface FieldProps {
   optional?: boolean;
 }
 
-export const Field = ({ label, value = '', set, optional, ...input }: FieldProps) => (
+export const Field = ({ label, value = '', set, optional, type, autocomplete }: FieldProps) => (
   <label class="payment-field">
     <span class="small soft">{label}</span>
     <span class="field">
-      <input {...input} dir="auto" required={!optional} value={value} onInput={(e) => set(e.currentTarget.value)} />
+      <input
+        type={type as 'text'} // Preact's types reject a union here.
+        autocomplete={autocomplete}
+        dir="auto"
+        required={!optional}
+        value={value}
+        onInput={(e) => set(e.currentTarget.value)}
+      />
     </span>
   </label>
 );

@@ -1,8 +1,7 @@
-import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { expect, test } from 'vitest';
 import { formatMoney } from './money.ts';
 
 test('formatMoney uses the decimals of ISO 4217', () => {
   const formatted = ['USD', 'JPY', 'KWD', 'RSD'].map((currency) => formatMoney(1990, currency).replace(/\s/, ' '));
-  assert.deepEqual(formatted, ['$19.90', '¥1,990', 'KWD 1.990', 'RSD 19.90']);
+  expect(formatted).toEqual(['$19.90', '¥1,990', 'KWD 1.990', 'RSD 19.90']);
 });

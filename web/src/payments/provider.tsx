@@ -25,15 +25,17 @@ export function ProviderSetting({ bot_id }: { bot_id: string }) {
   );
 }
 
+type Secrets = Omit<SetPaymentProviderRequest, 'bot_id'>;
+
 function Provider({ bot_id, info }: { bot_id: string; info: Signal<PaymentProviderInfo> }) {
-  const secrets = useSignal<SetPaymentProviderRequest>({});
+  const secrets = useSignal<Secrets>({});
   const { busy, error, run } = useAction();
-  const store = (request: SetPaymentProviderRequest) =>
+  const store = (request: Secrets) =>
     run(async () => {
       info.value = await call('Payments.SetProvider', { ...request, bot_id });
       secrets.value = {};
     });
-  const bind = (key: 'key' | 'webhook_secret') => ({
+  const bind = (key: keyof Secrets) => ({
     value: secrets.value[key],
     set(text: string) {
       secrets.value = { ...secrets.value, [key]: text.trim() };
