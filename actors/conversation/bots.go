@@ -1,9 +1,9 @@
 package conversation
 
 import (
-	"regexp"
 	"slices"
 	"strings"
+	"unicode"
 
 	"kith/actors/entity"
 	"kith/actors/pb"
@@ -37,12 +37,20 @@ func botSees(v entity.Viewer, bot *pb.Member, seq uint64, author string, sent *p
 	return sent.ViaBot == bot.UserId || isCommandFor(bot.UserId, PlainText(sent.Content)) || RepliedAuthor(v, sent) == bot.UserId
 }
 
-// commandPattern matches "/start" or "/start@shop_bot" as the first word of a text.
-var commandPattern = regexp.MustCompile(`^/\w+(?:@(\w+))?(?:\s|$)`)
-
+// isCommandFor reports whether the first word of text is a command for all bots, such as "/start", or for
+// this bot, such as "/start@shop_bot".
 func isCommandFor(botID, text string) bool {
-	match := commandPattern.FindStringSubmatch(text)
-	return match != nil && (match[1] == "" || strings.EqualFold(match[1], entity.BotUsername(botID)))
+	word, hasSlash := strings.CutPrefix(text, "/")
+	if end := strings.IndexFunc(word, unicode.IsSpace); end >= 0 {
+		word = word[:end]
+	}
+	name, username, isAddressed := strings.Cut(word, "@")
+	return hasSlash && IsCommandName(strings.ToLower(name)) && (!isAddressed || strings.EqualFold(username, entity.BotUsername(botID)))
+}
+
+// IsCommandName reports whether name consists of one or more lowercase ASCII letters, digits and underscores.
+func IsCommandName(name string) bool {
+	return name != "" && strings.Trim(name, "abcdefghijklmnopqrstuvwxyz0123456789_") == ""
 }
 
 // RepliedAuthor returns the author of the message that sent replies to, or "".

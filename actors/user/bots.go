@@ -60,15 +60,15 @@ const queryNonceBits = 20
 // NewBotQuery returns the ID of a query from the caller to a bot. The ID contains the caller and the time in
 // encrypted form, so routing the answer needs no state. nonce distinguishes simultaneous queries.
 func NewBotQuery(v entity.Viewer, kind pb.BotUpdate_Kind, bot uint64, nonce string) string {
-	stamp := uint64(v.Now().UnixMilli())<<queryNonceBits | uint64(crc32.ChecksumIEEE([]byte(nonce)))%(1<<queryNonceBits)
-	return entity.SealID(v, queryPurpose(kind, bot), v.Caller().Number, stamp)
+	timeAndNonce := uint64(v.Now().UnixMilli())<<queryNonceBits | uint64(crc32.ChecksumIEEE([]byte(nonce)))%(1<<queryNonceBits)
+	return entity.SealID(v, queryPurpose(kind, bot), v.Caller().Number, timeAndNonce)
 }
 
 // ParseBotQuery returns the number of the user who sent a query to the calling bot. It returns
 // ErrBotQueryExpired if id is older than ttl or is not from NewBotQuery for that bot and kind.
 func ParseBotQuery(v entity.Viewer, kind pb.BotUpdate_Kind, id string, ttl time.Duration) (uint64, error) {
-	sender, stamp := entity.UnsealID(v, queryPurpose(kind, v.Caller().Number), id)
-	if sender == 0 || v.Now().Sub(time.UnixMilli(int64(stamp>>queryNonceBits))).Abs() > ttl {
+	sender, timeAndNonce := entity.UnsealID(v, queryPurpose(kind, v.Caller().Number), id)
+	if sender == 0 || v.Now().Sub(time.UnixMilli(int64(timeAndNonce>>queryNonceBits))).Abs() > ttl {
 		return 0, ErrBotQueryExpired
 	}
 	return sender, nil

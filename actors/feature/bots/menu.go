@@ -3,7 +3,6 @@ package bots
 import (
 	"encoding/binary"
 	"fmt"
-	"regexp"
 	"strings"
 
 	"kith/actors/conversation"
@@ -13,8 +12,9 @@ import (
 )
 
 const (
-	// maxCommands and maxCommandDescriptionChars limit a command list, as in Telegram.
+	// Limits of a command list, as in Telegram.
 	maxCommands                = 100
+	maxCommandChars            = 32
 	maxCommandDescriptionChars = 256
 	// maxCommandLists limits the combinations of scope and language for which a bot stores commands.
 	maxCommandLists = 10_000
@@ -54,9 +54,8 @@ func validateCommands(list []*pb.BotCommand) error {
 	if len(list) > maxCommands {
 		return entity.ErrTooManyItems.With("commands", maxCommands)
 	}
-	name := regexp.MustCompile(`^[a-z0-9_]{1,32}$`)
 	for _, c := range list {
-		if !name.MatchString(c.GetCommand()) {
+		if !conversation.IsCommandName(c.GetCommand()) || len(c.Command) > maxCommandChars {
 			return errInvalidBotCommand
 		}
 		if strings.TrimSpace(c.Description) == "" {

@@ -35,7 +35,7 @@ type device struct {
 
 func (c *Console) person(v *entity.View) *person {
 	account, _ := user.Accounts.Get(v)
-	if account.GetUserId() == "" || account.CreatedAt == 0 {
+	if account.GetUserId() == "" || account.CreatedAt == 0 && !entity.IsBot(account.UserId) {
 		return nil
 	}
 	profile, _ := user.Profiles.Get(v)
