@@ -8,7 +8,9 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"strings"
+	"sync"
 	"testing"
+	"time"
 
 	"kith/internal/cli"
 	"kith/internal/server/servertest"
@@ -223,4 +225,22 @@ func TestBotMedia_ReportsOnlyPublicVotesInOwnPolls(t *testing.T) {
 
 	copied := c.call("copyMessage", `{"chat_id":%d,"from_chat_id":-%s,"message_id":%s}`, c.id, group, anonymous).Field("message_id")
 	c.ann.call("Polls.List", `{"conversation_id":%s,"seqs":[%s]}`, c.conversation, copied).Want(t, 200, "Yes").WantNot(t, "anonymous")
+}
+
+func TestBotMedia_GetFileWaitsForScanner(t *testing.T) {
+	t.Parallel()
+	var verdict sync.WaitGroup
+	verdict.Add(1)
+	scanner := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		verdict.Wait()
+		fmt.Fprint(w, `{"refused":false}`)
+	}))
+	t.Cleanup(scanner.Close)
+	accept := sync.OnceFunc(verdict.Done)
+	defer accept()
+	c := newMediaChat(t, startServer(t, t.TempDir(), "tenants.demo.scanner.url="+scanner.URL))
+	c.ann.call("Messages.Send", `{"conversation_id":%s,"content":{"file":{"media":{"ref":%q}}}}`, c.conversation, c.ann.upload([]byte("harmless"), ""))
+	id := c.awaitUpdates(1)[0].Message.Document.FileID
+	time.AfterFunc(100*time.Millisecond, accept) // Usually during getFile, but the test also passes if it is earlier.
+	c.s.Get(t, c.pathOf(id)).Want(t, 200, "harmless")
 }

@@ -19,12 +19,20 @@ export class Bot {
   }
 
   /** call returns a method's result, or throws its error. */
-  async call(method, params = {}) {
-    const response = await fetch(`http://127.0.0.1:${this.server.port}/bot${this.token}/${method}`, {
-      method: 'POST',
-      headers: { 'Content-Type': 'application/json' },
-      body: JSON.stringify(params),
-    });
+  call(method, params = {}) {
+    return this.#post(method, new Blob([JSON.stringify(params)], { type: 'application/json' }));
+  }
+
+  /** upload is like call, for parameters that are files, strings or numbers. */
+  upload(method, params) {
+    const form = new FormData();
+    for (const [name, value] of Object.entries(params)) form.set(name, value);
+    return this.#post(method, form);
+  }
+
+  async #post(method, body) {
+    const url = `http://127.0.0.1:${this.server.port}/bot${this.token}/${method}`;
+    const response = await fetch(url, { method: 'POST', body });
     const { ok, result, description } = await response.json();
     assert.ok(ok, `${method}: ${description}`);
     return result;

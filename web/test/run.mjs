@@ -41,6 +41,7 @@ import './catchup.test.mjs';
 import './push.test.mjs';
 import './rights.test.mjs';
 import './rooms.test.mjs';
+import './bots-media.test.mjs';
 import './stickers.test.mjs';
 import './text.test.mjs';
 import './accessibility.test.mjs';
