@@ -1,0 +1,90 @@
+package premium
+
+import (
+	"fmt"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/user"
+)
+
+const (
+	// pollInterval is how long a lost webhook can go unnoticed.
+	pollInterval = 24 * time.Hour
+	// deletionShards is the number of deletion queues. A failing deletion delays only its own queue.
+	deletionShards = 256
+)
+
+var deletions = entity.TableBy[pb.PremiumDeletionKey]()
+
+func loadBilling(v *entity.View, _ *pb.LoadPremiumBillingRequest) (*pb.LoadPremiumBillingResponse, error) {
+	account, _ := user.PremiumAccounts.Get(v)
+	return &pb.LoadPremiumBillingResponse{Billing: account.GetBilling(), Version: account.GetVersion()}, nil
+}
+
+func storeBilling(tx *entity.Tx, req *pb.StorePremiumBillingRequest) (*pb.StorePremiumBillingResponse, error) {
+	if account, _ := user.PremiumAccounts.Get(tx); account.GetVersion() != req.Version || !user.Accounts.Has(tx) {
+		return &pb.StorePremiumBillingResponse{}, nil
+	}
+	setBilling(tx, req.Billing)
+	return &pb.StorePremiumBillingResponse{Stored: true}, nil
+}
+
+// setBilling increments the version even if nothing changed, so that an older fetch cannot overwrite it.
+func setBilling(tx *entity.Tx, billing *pb.PremiumBilling) {
+	account := user.PremiumAccounts.Edit(tx)
+	changed := !proto.Equal(account.Billing, billing)
+	account.Billing = billing
+	account.Version++
+	user.PremiumAccounts.Put(tx, account)
+	if changed {
+		tx.Emit(&pb.PremiumChanged{})
+		tx.TellAtAnonymous(nil, tx.Now().Add(pollInterval), &pb.PollPremiumRequest{})
+	}
+}
+
+func poll(tx *entity.Tx, req *pb.PollPremiumRequest) (*pb.PollPremiumResponse, error) {
+	if account, _ := user.PremiumAccounts.Get(tx); account.GetBilling().GetState() != 0 {
+		tx.Emit(&pb.PremiumRefreshDue{})
+		tx.TellAtAnonymous(nil, tx.Now().Add(pollInterval), req)
+	}
+	return &pb.PollPremiumResponse{}, nil
+}
+
+func onAccountErased(tx *entity.Tx, _ *pb.AccountErased) error {
+	if account, ok := user.PremiumAccounts.Get(tx); ok {
+		deleteAtProvider(tx, account.Billing)
+		user.PremiumAccounts.Delete(tx)
+	}
+	return nil
+}
+
+// deleteAtProvider queues the deletion of the user's card and subscription. It returns false if the provider
+// has neither.
+func deleteAtProvider(tx *entity.Tx, billing *pb.PremiumBilling) bool {
+	if billing.GetCheckoutId() == "" && billing.GetCustomerId() == "" {
+		return false
+	}
+	shard := entity.Name(tx.Self().Tenant, fmt.Sprint("premium deletions ", tx.Self().ID%deletionShards))
+	deletion := &pb.PremiumDeletion{CheckoutId: billing.CheckoutId, CustomerId: billing.CustomerId}
+	tx.Tell(shard, &pb.QueuePremiumDeletionRequest{Shard: shard.ID, Deletion: deletion})
+	return true
+}
+
+func queueDeletion(tx *entity.Tx, req *pb.QueuePremiumDeletionRequest) (*pb.QueuePremiumDeletionResponse, error) {
+	deletions.Put(tx, pb.PremiumDeletionKey{Seq: tx.EmitAnonymous(&pb.PremiumDeletionDue{})}, req.Deletion)
+	return &pb.QueuePremiumDeletionResponse{}, nil
+}
+
+func getDeletion(v *entity.View, req *pb.GetPremiumDeletionRequest) (*pb.GetPremiumDeletionResponse, error) {
+	deletion, _ := deletions.Get(v, pb.PremiumDeletionKey{Seq: req.Seq})
+	return &pb.GetPremiumDeletionResponse{Deletion: deletion}, nil
+}
+
+func finishDeletion(tx *entity.Tx, req *pb.FinishPremiumDeletionRequest) (*pb.FinishPremiumDeletionResponse, error) {
+	deletions.Delete(tx, pb.PremiumDeletionKey{Seq: req.Seq})
+	return &pb.FinishPremiumDeletionResponse{}, nil
+}

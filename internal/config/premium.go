@@ -1,0 +1,49 @@
+package config
+
+import (
+	"maps"
+	"reflect"
+	"slices"
+
+	"kith/actors/policy"
+	"kith/internal/payment"
+)
+
+// PremiumAccount returns the provider account that bills a tenant's premium. It is zero if there is none,
+// and in a rehearsal, which must not change real subscriptions.
+func (c Config) PremiumAccount(tenant string) payment.Account {
+	switch p := c.Tenants[tenant].Premium; {
+	case c.Rehearsal:
+	case p.StripeSecret != "":
+		return payment.Account{Key: p.StripeSecret, WebhookSecret: p.WebhookSecret}
+	case p.Price > 0 && c.Payments.FakeURL != "":
+		return payment.FakeAccount(c.Payments.FakeURL, "premium")
+	}
+	return payment.Account{}
+}
+
+// premiumLimits decodes [tenants.NAME.premium.limits]. PremiumLimits.Validate checks the names.
+func (d *decoder) premiumLimits(dst reflect.Value, value any, key string) {
+	tree, ok := value.(map[string]any)
+	if !ok {
+		d.refuse(key, "is a section, not a setting; it contains limits such as max_file_bytes")
+		return
+	}
+	limits := policy.PremiumLimits{}
+	for _, name := range slices.Sorted(maps.Keys(tree)) {
+		if n := new(int); d.value(reflect.ValueOf(n).Elem(), tree[name], join(key, name)) {
+			limits[name] = *n
+		}
+	}
+	if len(limits) > 0 {
+		dst.Set(reflect.ValueOf(limits))
+	}
+}
+
+func premiumLimitsSection(limits policy.PremiumLimits, key string) section {
+	s := section{key: key}
+	for _, name := range slices.Sorted(maps.Keys(limits)) {
+		s.values = append(s.values, setting{name: name, value: reflect.ValueOf(limits[name])})
+	}
+	return s
+}

@@ -1,0 +1,26 @@
+package server
+
+import (
+	"kith/actors/host"
+	"kith/actors/tenancy"
+	"kith/gateway/httpapi"
+	"kith/internal/payment"
+	"kith/internal/service/premium"
+)
+
+func (n *Node) premiumService() service {
+	var s *premium.Service
+	return service{
+		Open: func() error {
+			s = premium.New(premium.Deps{
+				Registry: n.registry, Tenants: n.Tenants, PublicURL: n.PublicURL, Pool: n.outbound, Log: n.Log,
+				Account: func(t *tenancy.Tenant) payment.Account { return n.configOf(t).PremiumAccount(t.Name) },
+			})
+			return nil
+		},
+		Consumers: func() map[string]host.Consumer { return map[string]host.Consumer{"premium": s} },
+		Mount:     func(h *httpapi.Server) error { return s.Mount(h) },
+		Start:     func() error { s.Serve(n.Host); return nil },
+		Stop:      infallible(func() { s.Stop() }),
+	}
+}

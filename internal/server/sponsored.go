@@ -1,0 +1,31 @@
+package server
+
+import (
+	"context"
+	"net/netip"
+
+	"kith/actors/entity"
+	"kith/gateway/httpapi"
+	"kith/internal/service/sponsored"
+)
+
+func (n *Node) sponsoredService() service {
+	return service{
+		Open: func() error {
+			n.sponsored = sponsored.New(sponsored.Deps{Registry: n.registry, Node: n.Host, Locate: n.locate, Log: n.Log})
+			return nil
+		},
+		Mount: func(h *httpapi.Server) error { return h.Handle(n.sponsored, "Sponsored") },
+		Run:   func() { n.sponsored.Run(n.Draining) },
+		Stop:  func(ctx context.Context) error { n.sponsored.Flush(ctx); return nil },
+	}
+}
+
+// locate looks up an address in a tenant's sign_in.network_maps.
+func (n *Node) locate(tenant entity.Tenant, address netip.Addr) (country, city string) {
+	t := n.Tenants.Get(tenant)
+	if t == nil || settingsOf(t).signIn == nil {
+		return "", ""
+	}
+	return settingsOf(t).signIn.GeoIP.Locate(address)
+}

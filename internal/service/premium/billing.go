@@ -1,0 +1,190 @@
+package premium
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+
+	"google.golang.org/protobuf/proto"
+
+	"kith/actors/entity"
+	"kith/actors/invoke"
+	"kith/actors/pb"
+	"kith/actors/tenancy"
+	"kith/internal/payment"
+)
+
+// maxAttempts limits the retries of a compare-and-swap. A purchase causes about three concurrent refreshes.
+const maxAttempts = 8
+
+// An operation handles one request or event of a tenant.
+type operation struct {
+	*Service
+	ctx      context.Context
+	tenant   *tenancy.Tenant
+	provider payment.Provider
+}
+
+// A snapshot is a user's billing state, as fetched from the provider.
+type snapshot struct {
+	billing     *pb.PremiumBilling // may be nil
+	version     uint64
+	checkoutURL string // set while a checkout is open
+}
+
+// subscribe returns the user's open checkout, or creates one. A user cannot pay twice, because a URL is
+// revealed only after its checkout is stored, and a stored checkout is replaced only after it has closed.
+func (op *operation) subscribe(caller entity.Caller) (*pb.SubscribePremiumResponse, error) {
+	if op.tenant.Policy.Premium.Price == 0 {
+		return nil, errPremiumNotForSale
+	}
+	for range maxAttempts {
+		current, err := op.refresh(caller.Number)
+		if err != nil {
+			return nil, err
+		}
+		status, err := invoke.Call[*pb.GetPremiumResponse](op.ctx, op.node, op.Registry, caller, &pb.GetPremiumRequest{})
+		switch {
+		case err != nil:
+			return nil, err
+		case status.Active || current.billing.GetState() == pb.PremiumBilling_RENEWING:
+			return nil, errPremiumAlreadyActive
+		case current.checkoutURL != "":
+			return &pb.SubscribePremiumResponse{Url: current.checkoutURL}, nil
+		}
+		checkout, err := op.createCheckout(caller.Number, current.billing.GetCustomerId())
+		if err != nil {
+			return nil, err
+		}
+		stored, err := op.store(caller.Number, current.version, &pb.PremiumBilling{State: pb.PremiumBilling_AWAITING_CHECKOUT, CheckoutId: checkout.ID})
+		if err != nil {
+			return nil, err
+		}
+		if stored {
+			return &pb.SubscribePremiumResponse{Url: checkout.URL}, nil
+		}
+	}
+	return nil, errTooManyPremiumRequests
+}
+
+// createCheckout first deletes the previous customer, if any, so that a past-due subscription cannot recover.
+func (op *operation) createCheckout(user uint64, previousCustomer string) (*payment.Checkout, error) {
+	if previousCustomer != "" {
+		if err := op.provider.DeleteCustomer(op.ctx, previousCustomer); err != nil {
+			return nil, err
+		}
+	}
+	plan, base := op.tenant.Policy.Premium, strings.TrimRight(op.PublicURL(op.tenant.Name), "/")
+	return op.provider.CreateCheckout(op.ctx, payment.CheckoutRequest{
+		Reference: fmt.Sprint(referencePrefix, user), Title: "Premium",
+		Amount: plan.Price, Currency: plan.Currency, Interval: plan.Interval,
+		ReturnURL: base + "/#/settings/premium", WebhookURL: base + webhookPath + op.tenant.Name,
+	})
+}
+
+func (op *operation) setRenewal(user uint64, renews bool) error {
+	current, err := op.refresh(user)
+	if err != nil {
+		return err
+	}
+	switch billing := current.billing; {
+	case billing.GetSubscriptionId() == "":
+		return errPremiumSubscriptionNotFound
+	case billing.State == pb.PremiumBilling_PAST_DUE && !renews: // End it now, because no paid time is left.
+		err = op.provider.DeleteCustomer(op.ctx, billing.CustomerId)
+	default:
+		_, err = op.provider.SetRenewal(op.ctx, billing.SubscriptionId, renews)
+	}
+	if err == nil {
+		_, err = op.refresh(user)
+	}
+	return err
+}
+
+// refresh fetches and stores the state of the user's checkout or subscription.
+func (op *operation) refresh(user uint64) (snapshot, error) {
+	for range maxAttempts {
+		old, err := call[*pb.LoadPremiumBillingResponse](op, &pb.LoadPremiumBillingRequest{User: user})
+		if err != nil || old.Billing.GetState() == 0 {
+			return snapshot{billing: old.GetBilling(), version: old.GetVersion()}, err
+		}
+		billing, checkoutURL, err := op.fetch(old.Billing)
+		if err != nil || checkoutURL != "" {
+			return snapshot{old.Billing, old.Version, checkoutURL}, err
+		}
+		if stored, err := op.store(user, old.Version, billing); err != nil || stored {
+			return snapshot{billing: billing, version: old.Version + 1}, err
+		}
+	}
+	return snapshot{}, errTooManyPremiumRequests
+}
+
+// fetch returns the URL of a checkout that is still open, or else the new billing state.
+func (op *operation) fetch(old *pb.PremiumBilling) (billing *pb.PremiumBilling, checkoutURL string, err error) {
+	id := old.SubscriptionId
+	if old.CheckoutId != "" {
+		checkout, err := op.provider.Checkout(op.ctx, old.CheckoutId)
+		switch {
+		case err != nil:
+			return nil, "", err
+		case checkout.Status == payment.Canceled:
+			return nil, "", nil
+		case checkout.Status != payment.Paid:
+			return old, checkout.URL, nil
+		}
+		id = checkout.Subscription
+	}
+	subscription, err := op.provider.Subscription(op.ctx, id)
+	if err != nil {
+		return nil, "", err
+	}
+	return billingOf(subscription), "", nil
+}
+
+func billingOf(s *payment.Subscription) *pb.PremiumBilling {
+	billing := &pb.PremiumBilling{CustomerId: s.Customer, SubscriptionId: s.ID}
+	switch {
+	case s.Ended:
+		billing.SubscriptionId = ""
+	case !s.Active:
+		billing.State = pb.PremiumBilling_PAST_DUE
+	case s.Renews:
+		billing.State, billing.PaidUntil = pb.PremiumBilling_RENEWING, s.PeriodEnd.UnixMilli()
+	default:
+		billing.State, billing.PaidUntil = pb.PremiumBilling_NOT_RENEWING, s.PeriodEnd.UnixMilli()
+	}
+	return billing
+}
+
+func (op *operation) store(user, version uint64, billing *pb.PremiumBilling) (stored bool, err error) {
+	resp, err := call[*pb.StorePremiumBillingResponse](op, &pb.StorePremiumBillingRequest{User: user, Version: version, Billing: billing})
+	return resp.GetStored(), err
+}
+
+// deleteCustomer processes a PremiumDeletion. An open checkout may have been paid in the meantime.
+func (op *operation) deleteCustomer(e entity.JournalEntry) error {
+	job, err := call[*pb.GetPremiumDeletionResponse](op, &pb.GetPremiumDeletionRequest{Shard: e.Ref.ID, Seq: e.Seq})
+	if err != nil || job.Deletion == nil {
+		return err
+	}
+	customer := job.Deletion.CustomerId
+	if job.Deletion.CheckoutId != "" {
+		checkout, err := op.provider.Cancel(op.ctx, job.Deletion.CheckoutId)
+		if err != nil {
+			return err
+		}
+		customer = cmp.Or(customer, checkout.Customer)
+	}
+	if customer != "" {
+		if err := op.provider.DeleteCustomer(op.ctx, customer); err != nil {
+			return err
+		}
+	}
+	_, err = call[*pb.FinishPremiumDeletionResponse](op, &pb.FinishPremiumDeletionRequest{Shard: e.Ref.ID, Seq: e.Seq})
+	return err
+}
+
+func call[Resp proto.Message](op *operation, req proto.Message) (Resp, error) {
+	return invoke.Call[Resp](op.ctx, op.node, op.Registry, entity.Caller{Tenant: op.tenant.Number}, req)
+}

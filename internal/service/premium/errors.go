@@ -1,0 +1,17 @@
+package premium
+
+import "kith/actors/entity"
+
+// Errors that clients can receive.
+var (
+	errPremiumNotForSale = entity.DefineError(entity.Unsupported, "premium_not_for_sale",
+		"this server does not sell Premium")
+	errPremiumAlreadyActive = entity.DefineError(entity.Conflict, "premium_already_active",
+		"you already have Premium")
+	errPremiumSubscriptionNotFound = entity.DefineError(entity.NotFound, "premium_subscription_not_found",
+		"you have no Premium subscription")
+	errPremiumBillingUnavailable = entity.DefineError(entity.Overloaded, "premium_billing_unavailable",
+		"the payment provider is unavailable; try again later")
+	errTooManyPremiumRequests = entity.DefineError(entity.Exhausted, "too_many_premium_requests",
+		"too many subscription requests; try again in a few seconds")
+)
