@@ -44,6 +44,7 @@ var imports = map[string]string{
 	"storage/objects":             "",
 	"storage/objects/objectstest": "storage/objects", // Only for tests: no package may import it.
 
+	"actors/adselect":              "", // Keep this empty: the choice of an ad must not depend on messages.
 	"actors/cluster":               "actors/entity actors/pb actors/host actors/cluster/raft storage storage/objects storage/keyfile",
 	"actors/cluster/raft":          "actors/entity storage actors/mutant",
 	"actors/cluster/raft/rafttest": "actors/cluster/raft storage actors/mutant", // Only for tests: no package may import it.
@@ -51,8 +52,8 @@ var imports = map[string]string{
 	"actors/entity":                "actors/pb actors/policy actors/mutant",
 	"actors/entity/entitytest":     "actors/entity actors/pb", // Only for tests: no package may import it.
 	"actors/feature":               "actors/feature/ actors/entity",
-	"actors/feature/":              "actors/conversation actors/user actors/trust actors/text actors/phonenumber actors/entity actors/pb actors/policy geo actors/mutant", // no other feature
-	"actors/featuretest":           "actors/entity actors/pb actors/policy actors/sim",                                                                                    // Only for tests: no package may import it.
+	"actors/feature/":              "actors/conversation actors/user actors/trust actors/text actors/adselect actors/phonenumber actors/entity actors/pb actors/policy geo actors/mutant", // no other feature
+	"actors/featuretest":           "actors/entity actors/pb actors/policy actors/sim",                                                                                                    // Only for tests: no package may import it.
 	"actors/host":                  "actors/entity actors/tenancy actors/pb actors/policy actors/mutant",
 	"actors/invoke":                "actors/entity",
 	"actors/mutant":                "",
@@ -109,9 +110,11 @@ var imports = map[string]string{
 	"internal/service/holds":       "actors/entity actors/pb actors/invoke gateway/httpapi internal/service/files internal/workgroup",
 	"internal/service/mailbox":     "actors/entity actors/pb actors/invoke gateway/httpapi gateway/ratelimit",
 	"internal/service/previews":    "actors/entity actors/pb actors/conversation actors/invoke gateway/httpapi gateway/ratelimit internal/outbound internal/service/files",
+	"internal/service/premium":     "actors/entity actors/pb actors/policy actors/invoke actors/tenancy gateway/httpapi gateway/ratelimit internal/outbound internal/payment internal/workgroup",
 	"internal/service/publicpages": "actors/entity actors/pb actors/conversation geo gateway/httpapi gateway/ratelimit internal/legal internal/legal/processors internal/service/files",
 	"internal/service/push":        "actors/entity actors/tenancy actors/pb actors/policy actors/user actors/invoke storage/keyfile gateway/ratelimit internal/outbound internal/legal/processors internal/legal internal/workgroup",
 	"internal/service/signin":      "actors/entity actors/tenancy actors/pb actors/policy actors/user actors/phonenumber actors/invoke gateway/auth gateway/ratelimit gateway/httpapi internal/outbound internal/workgroup internal/legal/processors",
+	"internal/service/sponsored":   "actors/entity actors/pb actors/invoke gateway/httpapi gateway/ratelimit",
 	"internal/service/translate":   "actors/entity actors/tenancy gateway/auth internal/outbound actors/pb actors/conversation actors/invoke internal/service/files gateway/httpapi internal/media internal/llm internal/legal/processors internal/llm/moderation",
 	"internal/service/webhooks":    "actors/entity actors/tenancy actors/pb gateway/wire actors/invoke internal/outbound internal/legal/processors internal/workgroup",
 	"internal/workgroup":           "",
@@ -144,7 +147,7 @@ var upwardImports = map[string]string{
 }
 
 // pure lists the layers whose results depend only on rows and calls.
-var pure = []string{"geo", "actors/policy", "actors/entity", "actors/conversation", "actors/user", "actors/trust", "actors/text", "actors/phonenumber", "actors/feature", "actors/feature/", "docs/example", "servers"}
+var pure = []string{"geo", "actors/adselect", "actors/policy", "actors/entity", "actors/conversation", "actors/user", "actors/trust", "actors/text", "actors/phonenumber", "actors/feature", "actors/feature/", "docs/example", "servers"}
 
 // impure lists what pure code must not import, including subpackages: the network, the disk,
 // random numbers, and logs.

@@ -107,6 +107,8 @@ func (s *site) chapters() []chapter {
 			guide("assistants", "Add AI assistants to conversations, and control what they can read."),
 			guide("ai", "Call assistants from any OpenAI-compatible client."),
 			guide("translation", "Translate messages and transcribe voice messages."),
+			guide("premium", "Sell a subscription with higher limits and no ads."),
+			guide("sponsored-messages", "Show ads in large public channels."),
 			guide("diagnostics", "Collect opt-in crash and usage counts from your apps."),
 		}},
 		{"How-to guides: servers", []page{

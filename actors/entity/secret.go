@@ -46,7 +46,16 @@ func (s Secret) HashedName(t Tenant, purpose string, parts ...string) string {
 
 // HashPhone is HashedName for a phone number.
 func (s Secret) HashPhone(t Tenant, digits uint64) string {
-	return s.HashedName(t, "phone number", strconv.FormatUint(digits, 10))
+	return s.hashPhoneDigest(t, sha256.Sum256(strconv.AppendUint([]byte("+"), digits, 10)))
+}
+
+func (s Secret) hashPhoneDigest(t Tenant, digest [sha256.Size]byte) string {
+	return s.HashedName(t, "phone number", hex.EncodeToString(digest[:]))
+}
+
+// HashPhoneDigest returns the same result as HashPhone, given only the SHA-256 of the number in E.164 form.
+func (v *View) HashPhoneDigest(digest [sha256.Size]byte) string {
+	return v.reg.secret.hashPhoneDigest(v.ref.Tenant, digest)
 }
 
 func (s Secret) number(purpose string, t Tenant, parts ...string) uint64 {

@@ -46,6 +46,7 @@ import (
 	"kith/actors/feature/places"
 	"kith/actors/feature/polls"
 	"kith/actors/feature/posts"
+	"kith/actors/feature/premium"
 	"kith/actors/feature/presence"
 	"kith/actors/feature/previews"
 	"kith/actors/feature/privacy"
@@ -62,6 +63,7 @@ import (
 	"kith/actors/feature/search"
 	"kith/actors/feature/servicemessages"
 	"kith/actors/feature/signin"
+	"kith/actors/feature/sponsored"
 	"kith/actors/feature/staff"
 	"kith/actors/feature/stickers"
 	"kith/actors/feature/tenants"
@@ -128,6 +130,8 @@ var All = []entity.Feature{
 	typing.Feature,
 	rooms.Feature,
 	translations.Feature,
+	premium.Feature,
+	sponsored.Feature,
 	diagnostics.Feature,
 	timers.Feature,
 	modes.Feature,

@@ -138,8 +138,10 @@ type TranslateRequest struct {
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
 	Language       string                 `protobuf:"bytes,3,opt,name=language,proto3" json:"language,omitempty"` // The target language, from the list that Capabilities returns.
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// Set this when translating a whole chat. If the tenant offers premium, other users get `premium_required`.
+	Automatic     bool `protobuf:"varint,75,opt,name=automatic,proto3" json:"automatic,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *TranslateRequest) Reset() {
@@ -191,6 +193,13 @@ func (x *TranslateRequest) GetLanguage() string {
 		return x.Language
 	}
 	return ""
+}
+
+func (x *TranslateRequest) GetAutomatic() bool {
+	if x != nil {
+		return x.Automatic
+	}
+	return false
 }
 
 type TranslateResponse struct {
@@ -456,6 +465,7 @@ func (x *OriginalResponse) GetDurationMs() uint32 {
 type TranslationAllowedRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Voice         bool                   `protobuf:"varint,1,opt,name=voice,proto3" json:"voice,omitempty"` // Check the consent for transcription instead of translation.
+	Automatic     bool                   `protobuf:"varint,75,opt,name=automatic,proto3" json:"automatic,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -493,6 +503,13 @@ func (*TranslationAllowedRequest) Descriptor() ([]byte, []int) {
 func (x *TranslationAllowedRequest) GetVoice() bool {
 	if x != nil {
 		return x.Voice
+	}
+	return false
+}
+
+func (x *TranslationAllowedRequest) GetAutomatic() bool {
+	if x != nil {
+		return x.Automatic
 	}
 	return false
 }
@@ -963,11 +980,12 @@ const file_actors_feature_translations_translations_proto_rawDesc = "" +
 	"translator\x124\n" +
 	"\vtranscriber\x18\x02 \x01(\v2\x12.kith.v1.ProcessorR\vtranscriber\x12\x1c\n" +
 	"\tlanguages\x18\x03 \x03(\tR\tlanguages\x12\x12\n" +
-	"\x04path\x18\x04 \x01(\tR\x04path\"i\n" +
+	"\x04path\x18\x04 \x01(\tR\x04path\"\x87\x01\n" +
 	"\x10TranslateRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x1a\n" +
-	"\blanguage\x18\x03 \x01(\tR\blanguage\";\n" +
+	"\blanguage\x18\x03 \x01(\tR\blanguage\x12\x1c\n" +
+	"\tautomatic\x18K \x01(\bR\tautomatic\";\n" +
 	"\x11TranslateResponse\x12\x12\n" +
 	"\x04text\x18\x01 \x01(\tR\x04text\x12\x12\n" +
 	"\x04from\x18\x02 \x01(\tR\x04from\"N\n" +
@@ -983,9 +1001,10 @@ const file_actors_feature_translations_translations_proto_rawDesc = "" +
 	"\x04text\x18\x01 \x01(\tR\x04text\x12\x1c\n" +
 	"\trecording\x18\x02 \x01(\tR\trecording\x12\x1f\n" +
 	"\vduration_ms\x18\x03 \x01(\rR\n" +
-	"durationMs\"1\n" +
+	"durationMs\"O\n" +
 	"\x19TranslationAllowedRequest\x12\x14\n" +
-	"\x05voice\x18\x01 \x01(\bR\x05voice\"4\n" +
+	"\x05voice\x18\x01 \x01(\bR\x05voice\x12\x1c\n" +
+	"\tautomatic\x18K \x01(\bR\tautomatic\"4\n" +
 	"\x1aTranslationAllowedResponse\x12\x16\n" +
 	"\x06strict\x18\x01 \x01(\bR\x06strict\"[\n" +
 	"\x17SpendTranslationRequest\x12\x14\n" +

@@ -57,6 +57,8 @@ type Policy struct {
 	// Areas is the operator's *geo.Map, or nil for the built-in map. It is untyped so that importing the
 	// kernel does not require cgo.
 	Areas any
+	// Premium describes the premium subscription, if the tenant offers one.
+	Premium PremiumPlan
 	// ClockSpeed is the factor by which a development server's clock is accelerated. Zero means real time.
 	ClockSpeed uint16
 
@@ -117,6 +119,8 @@ type Setting[T int | time.Duration | bool] struct {
 	Check func(p *Policy, value T) error
 	// ServerSet means that the server computes the value, so it cannot be configured.
 	ServerSet bool
+	// Premium means that an integer is higher for premium users. Read it with user.Limit.
+	Premium bool
 }
 
 // NewInt declares an integer key. Call it only to initialize a package variable.
@@ -144,6 +148,7 @@ type Key struct {
 	ServerSet bool   // see Setting.ServerSet
 
 	number                           uint8
+	premium                          bool
 	kind                             any // the zero value of its type
 	minValue, maxValue, defaultValue int64
 	profiles                         map[string]int64    // by profile
@@ -265,7 +270,7 @@ func owner() string {
 
 func declareIn[T int | time.Duration | bool](keys *policyKeys, owner, name string, defaultValue T, s Setting[T]) uint8 {
 	k := &Key{
-		Name: name, Unit: s.Unit, About: s.About, Owner: owner, ServerSet: s.ServerSet,
+		Name: name, Unit: s.Unit, About: s.About, Owner: owner, ServerSet: s.ServerSet, premium: s.Premium,
 		number: uint8(len(*keys)), kind: *new(T), minValue: toNumber(s.Min), maxValue: toNumber(s.Max), defaultValue: toNumber(defaultValue),
 		profiles: map[string]int64{}, promised: map[string][2]int64{},
 	}

@@ -67,7 +67,7 @@ func (d *driver) next() *entity.Call {
 		plan func()
 	}{
 		{50, d.planLargeGroup}, {80, d.planFriendship}, {80, d.planFollow}, {50, d.planGuardian}, {100, d.planContactImport}, {80, d.planSignIn}, {400, d.planUsername}, {200, d.planDeclineInvitation},
-		{120, d.planEncounter}, {4, d.planWaves}, {200, d.planAccessories}, {400, d.planDiagnostics},
+		{120, d.planEncounter}, {4, d.planWaves}, {200, d.planAccessories}, {400, d.planDiagnostics}, {300, d.planPremium}, {300, d.planCampaign},
 		{100, d.planNearby}, {50, d.planPlace}, {100, d.planAuthorActions}, {200, d.planAdminActions}, {40, d.planUpload}, {1, d.planUploadSteps},
 		{150, d.planRoom}, {50, d.planRestriction}, {120, d.planJoinRequests}, {80, d.planLiveLocation}, {1, d.planLiveMoves},
 		{80, d.planTribe}, {50, d.planPosts}, {40, d.planComments}, {100, d.planTribeAdmin}, {15, d.planCaseDecisions}, {150, d.planPushRegistration}, {300, d.planDiscovery},
@@ -185,7 +185,7 @@ func (d *driver) targetsFor(method string) []*conversationModel {
 		switch service, _, _ := strings.Cut(method, "."); service {
 		case "Groups":
 			return !t.group
-		case "Channels":
+		case "Channels", "Sponsored":
 			return !t.channel
 		case "Tribes", "Reports", "Meetups":
 			return !t.posts.tribe

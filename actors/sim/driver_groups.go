@@ -113,6 +113,7 @@ func (d *driver) planAdminActions() {
 		}
 		if t.channel {
 			d.plan(user, "Channels.Change", &pb.ChangeChannelRequest{ConversationId: t.ref.ID, Signatures: &signed})
+			d.plan(user, "Sponsored.SetTopic", &pb.SetChannelTopicRequest{ConversationId: t.ref.ID, Topic: pb.ChannelTopic_NEWS})
 		}
 		via := slices.IndexFunc(all, func(other *conversationModel) bool {
 			return other != t && other.ref.Tenant == t.ref.Tenant && other.isMember(user)

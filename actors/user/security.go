@@ -13,6 +13,9 @@ import (
 	"kith/actors/policy"
 )
 
+// NumberHolders stores the owner of a phone number, on the number's entity. Only the contacts feature writes to it.
+var NumberHolders = entity.OneRow[pb.NumberHolder]()
+
 // Credentials is written by the signin feature, and SecurityLog by LogSecurityEvent.
 var (
 	Credentials = entity.OneRow[pb.OwnCredentials]()

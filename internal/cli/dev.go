@@ -106,6 +106,7 @@ func (c *DevCmd) Run() (err error) {
 	}
 	c.configureModel(&cfg)
 	model.configure(&cfg)
+	offerDemoPremium(&cfg)
 	cfg.Mailbox = mailbox(cfg, os.Stdout)
 	server.TuneMemory(os.Getenv, os.DirFS("/"))
 	n, err := server.New(cfg, server.NewLog(cfg.Log), false)
@@ -118,6 +119,7 @@ func (c *DevCmd) Run() (err error) {
 		again.DataDir, again.Operator, again.ClockSpeed = cfg.DataDir, cfg.Operator, cfg.ClockSpeed
 		c.configureModel(&again)
 		model.configure(&again)
+		offerDemoPremium(&again)
 		return again, err
 	}
 	go n.ReleaseIdleMemory() // Runs until the node stops.
@@ -174,8 +176,24 @@ func townOf(n *server.Node, pace float64) demo.Config {
 			req := httpapi.ChangeStaffRequest{User: user, Add: allStaffRoles}
 			return callSocket(n.OperatorSocket.Addr().String(), "/admin/staff/change", req, &httpapi.StaffMember{})
 		},
+		CallAdmin: func(path string, body any) error {
+			return callSocket(n.OperatorSocket.Addr().String(), path, body, new(any))
+		},
 		Newcomers: func() []string { return connectedAccounts(n) },
 		OnError:   func(err error) { n.Log.Warn("simulated user failed", "error", err) },
+	}
+}
+
+// demoPremiumPrice is $4.99.
+const demoPremiumPrice = 499
+
+// offerDemoPremium sells premium through the fake payment provider in each tenant that does not configure it.
+func offerDemoPremium(c *config.Config) {
+	for name, t := range c.Tenants {
+		if !t.Premium.Enabled && t.Premium.StripeSecret == "" {
+			t.Premium.Enabled, t.Premium.Price = true, demoPremiumPrice
+			c.Tenants[name] = t
+		}
 	}
 }
 

@@ -128,6 +128,9 @@ func (d *devCluster) grow(ctx context.Context, pace float64) (*demo.Town, error)
 	}
 	return demo.Open(ctx, demo.Config{
 		URL: "ws" + strings.TrimPrefix(d.url, "http") + "/connection/websocket", HTTP: d.url, Pace: pace,
+		CallAdmin: func(path string, body any) error {
+			return new(d.adminFlags(0)).call(ctx, http.MethodPost, path, body, new(any))
+		},
 		MakeStaff: func(user string) error {
 			add := StaffAddCmd{StaffFlags: StaffFlags{AdminFlags: d.adminFlags(0)}, User: user, Roles: allStaffRoles}
 			return add.Execute(io.Discard)
@@ -300,6 +303,7 @@ func (c *DevCmd) runBehindProxy() error {
 	serve := ServeCmd{Flags: c.Flags, JSON: true, adjust: func(cfg *config.Config) {
 		c.configureModel(cfg)
 		(&fakeAssistant{url: c.FakeModel}).configure(cfg)
+		offerDemoPremium(cfg)
 		cfg.Mailbox = box
 		cfg.PublicURL = cmp.Or(cfg.PublicURL, signInAddress(c.Behind))
 	}}

@@ -18,6 +18,7 @@ import (
 	"kith/internal/outbound"
 	"kith/internal/service/assistants"
 	"kith/internal/service/files"
+	"kith/internal/service/premium"
 	"kith/internal/service/previews"
 	"kith/internal/service/push"
 	"kith/internal/service/signin"
@@ -220,6 +221,8 @@ type Tenant struct {
 	Translator translate.Translator `toml:"translator"`
 	// Transcriber transcribes voice messages for users who opt in. Default: none.
 	Transcriber translate.Transcriber `toml:"transcriber"`
+	// Premium configures the premium subscription. Default: none.
+	Premium premium.Config `toml:"premium"`
 	// Processors sets the name, privacy policy and region of each data processor, keyed by processor ID.
 	// The list of processors is derived from the other settings.
 	Processors map[string]processors.Label `toml:"processors"`

@@ -59,6 +59,8 @@ func (d *decoder) section(dst reflect.Value, value any, key string) {
 		switch {
 		case field.Type() == reflect.TypeFor[map[string]Tenant]():
 			d.tenants(field, tree[name], at)
+		case field.Type() == reflect.TypeFor[policy.PremiumLimits]():
+			d.premiumLimits(field, tree[name], at)
 		case field.Kind() == reflect.Map:
 			d.named(field, tree[name], at)
 		case isSection(field.Type()):

@@ -43,6 +43,8 @@ func sectionOf(v reflect.Value, key string) section {
 		name := f.Tag.Get("toml")
 		switch {
 		case name == "-":
+		case f.Type == reflect.TypeFor[policy.PremiumLimits]():
+			s.below = append(s.below, premiumLimitsSection(v.Field(i).Interface().(policy.PremiumLimits), join(key, name)))
 		case f.Type.Kind() == reflect.Map:
 			for _, one := range slices.SortedFunc(v.Field(i).Seq(), func(a, b reflect.Value) int { return strings.Compare(a.String(), b.String()) }) {
 				s.below = append(s.below, sectionOf(v.Field(i).MapIndex(one), join(join(key, name), one.String())))

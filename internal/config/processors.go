@@ -41,6 +41,9 @@ func (c Config) Parties(tenant string) (all []processors.Party) {
 	add("content_review_webhook", processors.ContentReview, t.ContentReview.Webhook.URL)
 	add(processors.TranslatorID, processors.Translator, t.Translator.URL)
 	add(processors.TranscriberID, processors.Transcriber, t.Transcriber.URL)
+	if t.Premium.StripeSecret != "" {
+		named("premium", processors.PremiumBilling, "", processors.Label{Name: "Stripe", Privacy: "https://stripe.com/privacy"})
+	}
 	add("webhook", processors.Webhook, t.Webhook.URL)
 	if t.Webhook.Check != "" {
 		named("webhook_check", processors.Checker, t.Webhook.URL, t.Processors["webhook"])

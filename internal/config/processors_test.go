@@ -59,6 +59,10 @@ func TestProcessors_ReportsInvalidSettings(t *testing.T) {
 	for setting, want := range map[string]string{
 		"translator.kind=deepl":                    "translator.kind is",
 		"translator.languages=Klingon":             "translator.languages contains",
+		"premium.price=499":                        "premium.enabled must",
+		"premium.currency=usd":                     "premium.currency is",
+		"premium.limits.max_pins=9":                "max_pins is not a premium limit",
+		"premium.limits.max_file_bytes=1MiB":       "from the standard limit",
 		"transcriber.model=whisper-1":              "transcriber.url must",
 		"processors.scanner.name=Ltd":              "processors.scanner does not match",
 		"processors.push_web.privacy=javascript:1": "processors.push_web.privacy must",

@@ -18,7 +18,7 @@ import (
 var storedSettings = []string{
 	"profile", "policy.*", "accounts", "audience", "run_by",
 	"keys.eddsa", "keys.es256", "keys.rs256", "keys.jwks",
-	"webhook.*", "review.rules.*", "content_review.rules.*", "calendar.*", "processors.*",
+	"webhook.*", "review.rules.*", "content_review.rules.*", "calendar.*", "processors.*", "premium.*",
 	"push.wait", "push.contact", "push.insecure_endpoints", "push.webhook.*", "push.fcm.key",
 	"push.apns.key", "push.apns.key_id", "push.apns.team_id", "push.apns.topic", "push.apns.sandbox",
 }
@@ -57,7 +57,7 @@ func IsTenantName(name string) bool { return tenantName.MatchString(name) }
 // IsSecretSetting reports whether a stored tenant's setting must be encrypted and never shown. That
 // includes URLs, because some embed a secret.
 func IsSecretSetting(key string) bool {
-	return slices.Contains([]string{".secret", ".key", ".url"}, path.Ext(key))
+	return slices.Contains([]string{".secret", ".key", ".url", ".stripe_secret", ".webhook_secret"}, path.Ext(key))
 }
 
 // StoredTenant decodes and validates the settings of a stored tenant, and returns them with the tenant's

@@ -23,6 +23,7 @@ var rewrite = flag.Bool("rewrite", false, "write template.toml from the comments
 var configSources = []string{
 	"config.go", "../../gateway/certs/config.go", "../service/files/config.go", "../../gateway/httpapi/config.go", "../outbound/webhook.go",
 	"../service/signin/config.go", "../service/translate/config.go", "../service/assistants/config.go", "../llm/moderation/config.go",
+	"../service/premium/config.go",
 	"../llm/client.go", "../../storage/objects/s3.go", "../../actors/cluster/settings.go", "../backup/config.go", "../../gateway/httpapi/tiles.go",
 }
 

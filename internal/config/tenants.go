@@ -11,6 +11,7 @@ import (
 	"kith/actors/feature/translations"
 	"kith/actors/pb"
 	"kith/actors/policy"
+	"kith/actors/user"
 	"kith/gateway/session"
 	"kith/geo"
 	"kith/internal/legal"
@@ -83,6 +84,8 @@ func (l *PolicyLoader) Load(c Config, name string) (_ *Tenant, err error) {
 	t.Policy.Push, t.Policy.Assistants, t.Policy.Recipients = t.Push.Offer(), c.assistantsOf(name), c.recipientsOf(name)
 	t.Policy.Calendar = t.Calendar.load()
 	t.Policy.Region, t.Policy.Transfers = c.Region, c.Transfers(name)
+	t.Policy.Premium = t.Premium.Plan()
+	user.PremiumEnabled.Set(&t.Policy, t.Premium.Enabled)
 	translations.Translates.Set(&t.Policy, t.Translator.URL != "")
 	translations.Transcribes.Set(&t.Policy, t.Transcriber.URL != "")
 	return &t, nil

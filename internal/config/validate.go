@@ -203,11 +203,13 @@ func (c Config) checkAssistants(k *checker) {
 	}
 }
 
-// checkProcessors validates a tenant's translator, transcriber and processor labels.
+// checkProcessors validates a tenant's translator, transcriber, premium and processor labels.
 func (c Config) checkProcessors(k *checker, tenant string) {
 	t, key := c.Tenants[tenant], "tenants."+tenant
 	k.lines(key+".translator.", t.Translator.Validate())
 	k.lines(key+".transcriber.", t.Transcriber.Validate())
+	k.lines(key+".premium.", t.Premium.Validate(c.Payments.FakeURL != ""))
+	k.lines(key+".premium.limits.", t.Premium.Limits.Validate(&t.Policy))
 	var ids []string
 	for _, p := range c.Parties(tenant) {
 		ids = append(ids, p.ID)

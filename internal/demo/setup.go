@@ -73,6 +73,9 @@ func (t *Town) build(ctx context.Context) error {
 			return err
 		}
 	}
+	if t.Script.builtIn && t.CallAdmin != nil && t.mainGroup.fresh {
+		t.report(ctx, t.createCampaign(ctx))
+	}
 	if t.Script.builtIn && t.MakeStaff != nil && t.mainGroup.fresh {
 		t.report(ctx, t.openCases(ctx)) // The rest of the demo works without cases.
 	}

@@ -33,6 +33,8 @@ type Config struct {
 	Newcomers func() []string
 	// MakeStaff, if set, gives a user all staff roles. The built-in script then opens some cases.
 	MakeStaff func(user string) error
+	// CallAdmin, if set, posts JSON to the operator's API. The built-in script then has a sponsored message.
+	CallAdmin func(path string, body any) error
 	// Script defines the town's users and messages. Default: BuiltIn.
 	Script *Script
 	// Pace is a speed multiplier for the residents' activity. Default: 1.

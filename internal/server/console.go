@@ -29,6 +29,7 @@ func (n *Node) openConsole(socket string) httpapi.Console {
 		},
 		Host: n.Host, Admin: Operator{n}, Notices: n.Notices, Log: n.recentLog, Webhooks: n.Webhooks, Backups: n.backupStatus, Settings: n.settings, Mailbox: n.Config.Mailbox,
 		Monitor: monitor.Open(filepath.Join(n.Config.DataDir, datadir.FiguresFile), n.Metrics, n.Log, time.Now), Diagnostics: n.diagnostics.Totals,
+		FlushAdCounts: n.sponsored.Flush,
 	}
 	handlers := n.Console.Handlers()
 	maps.Copy(handlers, Operator{n}.tenantHandlers())

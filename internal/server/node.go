@@ -41,6 +41,7 @@ import (
 	"kith/internal/service/files"
 	"kith/internal/service/push"
 	"kith/internal/service/signin"
+	"kith/internal/service/sponsored"
 	"kith/internal/service/translate"
 	"kith/internal/service/webhooks"
 	"kith/storage"
@@ -94,6 +95,7 @@ type Node struct {
 	SignIn       *signin.Service
 	translations *translate.Service
 	diagnostics  *diagnostics.Service
+	sponsored    *sponsored.Service
 	Verifier     *auth.Verifier
 	certs        *certs.Source
 	requests     *ratelimit.Requests // per-user rate limits, shared by HTTP and WebSocket

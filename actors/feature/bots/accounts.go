@@ -10,7 +10,7 @@ import (
 	"kith/actors/user"
 )
 
-var maxBots = policy.NewInt("max_bots", 20, policy.Setting[int]{Unit: "bots", Min: 0, Max: 100,
+var maxBots = policy.NewInt("max_bots", 20, policy.Setting[int]{Unit: "bots", Min: 0, Max: 100, Premium: true,
 	About: "limits the number of bots that a user can own. With 0, only the operator can create bots. The default matches Telegram."})
 
 // maxDescriptionChars limits a bot's description, as in Telegram.
@@ -56,7 +56,7 @@ func checkOwner(v *entity.View, req *pb.CheckBotOwnerRequest) (*pb.CheckBotOwner
 }
 
 func requireRoomForBot(v entity.Viewer) error {
-	if limit := maxBots.Of(v); owned.Count(v, nil) >= limit {
+	if limit := user.Limit(v, maxBots); owned.Count(v, nil) >= limit {
 		return errTooManyBots.With(limit)
 	}
 	return nil
@@ -116,7 +116,7 @@ func list(v *entity.View, _ *pb.ListBotsRequest) (*pb.ListBotsResponse, error) {
 	for key := range owned.Scan(v, nil) {
 		numbers = append(numbers, key.User)
 	}
-	resp := &pb.ListBotsResponse{Enabled: user.BotsEnabled.Of(v), MaxBots: uint32(maxBots.Of(v))}
+	resp := &pb.ListBotsResponse{Enabled: user.BotsEnabled.Of(v), MaxBots: uint32(user.Limit(v, maxBots))}
 	for _, bot := range loadAll(v, numbers) {
 		resp.Bots = append(resp.Bots, bot.Info)
 	}

@@ -50,7 +50,7 @@ func change(tx *entity.Tx, req *pb.ChangeChannelRequest) (*pb.ChangeChannelRespo
 	if err != nil {
 		return nil, err
 	}
-	if err := requireChannel(tx); err != nil {
+	if err := conversation.RequireChannel(tx); err != nil {
 		return nil, err
 	}
 	if err := conversation.RequireRight(tx, me, pb.Right_CHANGE_SETTINGS); err != nil {
@@ -64,11 +64,4 @@ func change(tx *entity.Tx, req *pb.ChangeChannelRequest) (*pb.ChangeChannelRespo
 	conversation.Info.Put(tx, info)
 	tx.Emit(&pb.ChannelChanged{Signatures: info.Signatures})
 	return &pb.ChangeChannelResponse{}, nil
-}
-
-func requireChannel(v entity.Viewer) error {
-	if conversation.Of(v).GetType() != pb.Conversation_CHANNEL {
-		return errChannelRequired
-	}
-	return nil
 }

@@ -4,8 +4,6 @@ import "kith/actors/entity"
 
 // Errors that clients can receive.
 var (
-	errChannelRequired = entity.DefineError(entity.Invalid, "channel_required",
-		"this is available only in channels")
 	errSeqsTooFarApart = entity.DefineError(entity.TooLarge, "seqs_too_far_apart",
 		"the lowest and highest values in seqs can differ by at most {limit}; split the request")
 )

@@ -37,7 +37,7 @@ func view(tx *entity.Tx, req *pb.ViewRequest) (*pb.ViewResponse, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := requireChannel(tx); err != nil {
+	if err := conversation.RequireChannel(tx); err != nil {
 		return nil, err
 	}
 	if head := tx.Head().Seq; req.Seq > head {
@@ -83,7 +83,7 @@ func views(v *entity.View, req *pb.ViewsRequest) (*pb.ViewsResponse, error) {
 	if _, err := conversation.RequireMember(v); err != nil && !conversation.IsVisitor(v) {
 		return nil, err
 	}
-	if err := requireChannel(v); err != nil {
+	if err := conversation.RequireChannel(v); err != nil {
 		return nil, err
 	}
 	seqs := slices.Compact(slices.Sorted(slices.Values(req.Seqs)))

@@ -18,10 +18,7 @@ var foundAfter = policy.NewDuration("contact_appears_within", 6*time.Hour, polic
 	About: "is the maximum delay before a user can be found by a newly registered phone number. The delay is random, to hide when the " +
 		"user signed up."})
 
-var (
-	ownNumber = entity.OneRow[pb.OwnNumber]()
-	holders   = entity.OneRow[pb.NumberHolder]()
-)
+var ownNumber = entity.OneRow[pb.OwnNumber]()
 
 // beforeConnectDevice records the phone number in the device's token, and resumes the retries of
 // unmatched contacts if they have paused. Both are rolled back if the device is rejected.
@@ -93,14 +90,14 @@ func beforeChangeProfile(tx *entity.Tx, req *pb.ChangeProfileRequest) error {
 // recently issued token wins.
 func claimNumber(tx *entity.Tx, req *pb.ClaimNumberRequest) (*pb.ClaimNumberResponse, error) {
 	resp := &pb.ClaimNumberResponse{}
-	old, held := holders.Get(tx)
+	old, held := user.NumberHolders.Get(tx)
 	lose := func(id string, issued int64) {
 		tx.Tell(entity.User(tx.Self().Tenant, id), &pb.NumberLostRequest{Number: req.Number, IssuedAt: issued})
 	}
 	switch {
 	case req.IssuedAt == 0:
 		if old.GetUserId() == req.UserId {
-			holders.Delete(tx)
+			user.NumberHolders.Delete(tx)
 		}
 		return resp, nil
 	case held && old.UserId != req.UserId && old.IssuedAt >= req.IssuedAt:
@@ -114,7 +111,7 @@ func claimNumber(tx *entity.Tx, req *pb.ClaimNumberRequest) (*pb.ClaimNumberResp
 		random := binary.BigEndian.Uint64(tx.KeyedHash("contact appears", req.Number, req.UserId, strconv.FormatInt(from.UnixMilli(), 10)))
 		from = from.Add(time.Duration(random % uint64(most)))
 	}
-	holders.Put(tx, &pb.NumberHolder{UserId: req.UserId, IssuedAt: req.IssuedAt, From: from.UnixMilli()})
+	user.NumberHolders.Put(tx, &pb.NumberHolder{UserId: req.UserId, IssuedAt: req.IssuedAt, From: from.UnixMilli()})
 	return resp, nil
 }
 
@@ -137,7 +134,7 @@ func numberLost(tx *entity.Tx, req *pb.NumberLostRequest) (*pb.NumberLostRespons
 // timing does not distinguish unregistered numbers from hidden ones.
 func find(v *entity.View, req *pb.FindNumberRequest) (*pb.FindNumberResponse, error) {
 	who := req.Number
-	if holder, ok := holders.Get(v); ok && holder.From <= v.Now().UnixMilli() {
+	if holder, ok := user.NumberHolders.Get(v); ok && holder.From <= v.Now().UnixMilli() {
 		who = holder.UserId
 	}
 	may, err := entity.Ask[*pb.MayFindNumberResponse](v, &pb.MayFindNumberRequest{UserId: who, OwnNumber: req.OwnNumber})

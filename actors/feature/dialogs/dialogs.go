@@ -36,7 +36,7 @@ var Feature = entity.Feature{Name: "dialogs", Parts: []entity.Part{
 	entity.Command(mentioned),
 }}
 
-var maxPinnedDialogs = policy.NewInt("max_pinned_dialogs", 5, policy.Setting[int]{Unit: "dialogs", Min: 0, Max: 100,
+var maxPinnedDialogs = policy.NewInt("max_pinned_dialogs", 5, policy.Setting[int]{Unit: "dialogs", Min: 0, Max: 100, Premium: true,
 	About: "limits the number of dialogs that a user can pin to the top of their chat list. The default matches Telegram."})
 
 var (

@@ -52,7 +52,7 @@ func setPinned(tx *entity.Tx, req *pb.SetPinnedRequest) (*pb.SetPinnedResponse, 
 	}
 	row, _ := pinned.Get(tx)
 	isPinned := slices.Contains(row.GetConversationIds(), req.ConversationId)
-	if most := maxPinnedDialogs.Of(tx); req.Place > 0 && !isPinned && len(row.GetConversationIds()) >= most {
+	if most := user.Limit(tx, maxPinnedDialogs); req.Place > 0 && !isPinned && len(row.GetConversationIds()) >= most {
 		return nil, errTooManyPinnedDialogs.With(most)
 	}
 	setPinPosition(tx, req.ConversationId, req.Place)

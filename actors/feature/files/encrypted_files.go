@@ -24,7 +24,7 @@ func createEncrypted(tx *entity.Tx, req *pb.CreateEncryptedFileRequest) (*pb.Cre
 	if !user.Encryption.Of(tx) {
 		return nil, user.ErrEncryptionDisabled
 	}
-	if err := validateSize(tx, req.Bytes); err != nil {
+	if err := validateSize(req.Bytes, maxFileBytes.Of(tx)); err != nil {
 		return nil, err
 	}
 	if err := tx.ChargeUpload(int64(max(minWeight, req.Bytes))); err != nil {

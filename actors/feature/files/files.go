@@ -99,10 +99,10 @@ const (
 )
 
 var (
-	maxFileBytes = policy.NewInt("max_file_bytes", 200*mib, policy.Setting[int]{Unit: "bytes", Min: 0, Max: 4 * gib,
+	maxFileBytes = policy.NewInt("max_file_bytes", 200*mib, policy.Setting[int]{Unit: "bytes", Min: 0, Max: 4 * gib, Premium: true,
 		Profiles: map[string]int{"easemob": 10 * mib, "chatters": 2 * gib, "dev": 2 * gib, "bench": 2 * gib},
 		About:    "limits the size of one file. Zero disables uploads. The default matches Agora, and the chatters profile matches Telegram."})
-	quotaBytes = policy.NewInt("file_quota_bytes", 10*gib, policy.Setting[int]{Unit: "bytes", Min: mib, Max: 1 << 50,
+	quotaBytes = policy.NewInt("file_quota_bytes", 10*gib, policy.Setting[int]{Unit: "bytes", Min: mib, Max: 1 << 50, Premium: true,
 		Profiles: map[string]int{"easemob": gib, "chatters": 100 * gib, "bench": 1 << 50},
 		About:    "limits the total size of a user's files. Each file counts as at least 16 KiB. The default holds a few thousand photos and a few hours of video."})
 	tenantBytes = policy.NewInt("tenant_file_bytes", 0, policy.Setting[int]{Unit: "bytes", Min: 0, Max: 1 << 60,

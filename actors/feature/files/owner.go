@@ -131,7 +131,7 @@ func list(v *entity.View, req *pb.ListFilesRequest) (*pb.ListFilesResponse, erro
 		return nil, err
 	}
 	space, _ := spaces.Get(v)
-	resp := &pb.ListFilesResponse{UsedBytes: space.GetBytes(), QuotaBytes: uint64(quotaBytes.Of(v)), MaxFileBytes: uint64(maxFileBytes.Of(v))}
+	resp := &pb.ListFilesResponse{UsedBytes: space.GetBytes(), QuotaBytes: uint64(user.Limit(v, quotaBytes)), MaxFileBytes: uint64(user.Limit(v, maxFileBytes))}
 	resp.Files, resp.Cursor = entity.TakePage(func(yield func(uint64, *pb.FileItem) bool) {
 		for key, f := range user.Files.ScanBefore(v, pb.OwnFileKey{Id: cmp.Or(before, math.MaxUint64)}) {
 			if !yield(key.Id, itemOf(refOf(v, v.Self().ID, key.Id), f)) {

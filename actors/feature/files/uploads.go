@@ -43,13 +43,13 @@ func begin(tx *entity.Tx, req *pb.BeginFileRequest) (*pb.BeginFileResponse, erro
 
 // admit validates a new upload and checks it against the user's and the tenant's limits.
 func admit(tx *entity.Tx, space *pb.FileSpace, f *pb.OwnFile) error {
-	switch err := validateSize(tx, f.Length); {
+	switch err := validateSize(f.Length, user.Limit(tx, maxFileBytes)); {
 	case err != nil:
 		return err
 	case len(f.ClaimedMime) > maxMimeBytes || !utf8.ValidString(f.ClaimedMime):
 		return entity.ErrFieldInvalid.With("mime", "must be a valid media type")
-	case space.Bytes+weight(f) > uint64(quotaBytes.Of(tx)):
-		return errFileQuotaExceeded.With(quotaBytes.Of(tx) / mib)
+	case space.Bytes+weight(f) > uint64(user.Limit(tx, quotaBytes)):
+		return errFileQuotaExceeded.With(user.Limit(tx, quotaBytes) / mib)
 	case int(space.Uploads) >= maxUploads.Of(tx):
 		return errTooManyUploads.With(maxUploads.Of(tx))
 	}
@@ -60,8 +60,8 @@ func admit(tx *entity.Tx, space *pb.FileSpace, f *pb.OwnFile) error {
 }
 
 // validateSize checks the size of a new upload against max_file_bytes.
-func validateSize(v entity.Viewer, bytes uint64) error {
-	switch most := uint64(maxFileBytes.Of(v)); {
+func validateSize(bytes uint64, limit int) error {
+	switch most := uint64(limit); {
 	case most == 0:
 		return errUploadsDisabled
 	case bytes == 0:

@@ -35,7 +35,7 @@ const (
 	maxChats = 100
 )
 
-var maxFolders = policy.NewInt("max_folders", 10, policy.Setting[int]{Unit: "folders", Min: 1, Max: 30,
+var maxFolders = policy.NewInt("max_folders", 10, policy.Setting[int]{Unit: "folders", Min: 1, Max: 30, Premium: true,
 	About: "limits the number of chat folders that a user can have. The default matches Telegram."})
 
 var folders = entity.OneRow[pb.ChatFolders]()
@@ -45,7 +45,7 @@ func create(tx *entity.Tx, req *pb.CreateFolderRequest) (*pb.CreateFolderRespons
 		return nil, err
 	}
 	row := folders.Edit(tx)
-	if limit := maxFolders.Of(tx); len(row.Folders) >= limit {
+	if limit := user.Limit(tx, maxFolders); len(row.Folders) >= limit {
 		return nil, errTooManyFolders.With(limit)
 	}
 	row.LastId++
@@ -116,7 +116,7 @@ func list(v *entity.View, _ *pb.ListFoldersRequest) (*pb.ListFoldersResponse, er
 		return nil, err
 	}
 	row, _ := folders.Get(v)
-	return &pb.ListFoldersResponse{Folders: row.GetFolders(), MaxFolders: uint32(maxFolders.Of(v))}, nil
+	return &pb.ListFoldersResponse{Folders: row.GetFolders(), MaxFolders: uint32(user.Limit(v, maxFolders))}, nil
 }
 
 // onDialogLeft removes the chat from all folders, so that it no longer counts toward maxChats.

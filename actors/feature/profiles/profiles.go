@@ -41,7 +41,7 @@ var Feature = entity.Feature{Name: "profiles", Parts: []entity.Part{
 	Values: map[string][]string{"username": {"garden_ann", "Garden_Ann", "bobby", "dan_the_man"}, "phone_number": {""}},
 }}
 
-var maxBioChars = policy.NewInt("max_bio_chars", 70, policy.Setting[int]{Unit: "code points", Min: 0, Max: 4096,
+var maxBioChars = policy.NewInt("max_bio_chars", 70, policy.Setting[int]{Unit: "code points", Min: 0, Max: 4096, Premium: true,
 	About: "limits the length of a user's bio. The default matches Telegram."})
 
 const (
@@ -79,6 +79,10 @@ func change(tx *entity.Tx, req *pb.ChangeProfileRequest) (*pb.ChangeProfileRespo
 // changed returns a copy of the profile with the requested changes, and an error if it is invalid.
 func changed(v entity.Viewer, req *pb.ChangeProfileRequest) (*pb.Profile, error) {
 	p := user.Profiles.Edit(v)
+	// A bio can already be over the limit after premium expires. It then only must not grow.
+	if limit := user.Limit(v, maxBioChars); utf8.RuneCountInString(req.GetBio()) > max(limit, utf8.RuneCountInString(p.Bio)) {
+		return nil, errBioTooLong.With(limit)
+	}
 	for _, set := range []struct{ to, from *string }{
 		{&p.FirstName, req.FirstName}, {&p.LastName, req.LastName}, {&p.Bio, req.Bio}, {&p.Avatar, req.Avatar}, {&p.Gender, req.Gender},
 		{&p.PhoneNumber, req.PhoneNumber},
@@ -97,8 +101,6 @@ func validate(pol *policy.Policy, p *pb.Profile) error {
 	switch {
 	case p.FirstName == "":
 		return errFirstNameRequired
-	case utf8.RuneCountInString(p.Bio) > maxBioChars.Of(pol):
-		return errBioTooLong.With(maxBioChars.Of(pol))
 	case len(p.Avatar) > maxAvatarBytes:
 		return entity.ErrFieldTooLarge.With("avatar", maxAvatarBytes)
 	case strings.ContainsFunc(p.Avatar, unicode.IsControl):

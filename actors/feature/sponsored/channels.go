@@ -52,7 +52,9 @@ func requireSubscriber(v entity.Viewer) (*pb.Member, error) {
 	return me, conversation.RequireChannel(v)
 }
 
-func isTopic(t pb.ChannelTopic_Topic) bool { return t != 0 && pb.ChannelTopic_Topic_name[int32(t)] != "" }
+func isTopic(t pb.ChannelTopic_Topic) bool {
+	return t != 0 && pb.ChannelTopic_Topic_name[int32(t)] != ""
+}
 
 func validateLanguage(code string) error {
 	if code != "" && !isTwoLetters(code, 'a', 'z') {

@@ -4,6 +4,8 @@ import "kith/actors/entity"
 
 // Errors that clients can receive.
 var (
+	errPremiumRequired = entity.DefineError(entity.Denied, "premium_required",
+		"this feature requires Premium")
 	errTranslationConsentRequired = entity.DefineError(entity.Denied, "translation_consent_required",
 		"translation requires your consent; turn it on first")
 	errTranscriptionConsentRequired = entity.DefineError(entity.Denied, "transcription_consent_required",

@@ -26,7 +26,7 @@ var (
 	// Transcribes is true if the tenant has a transcription provider.
 	Transcribes = policy.NewBool("transcribes", false, policy.Setting[bool]{ServerSet: true, About: "reports whether the tenant has a transcription provider."})
 
-	charsPerDay = policy.NewInt("translated_chars_per_day", 100_000, policy.Setting[int]{Unit: "characters", Min: 5000, Max: 10_000_000,
+	charsPerDay = policy.NewInt("translated_chars_per_day", 100_000, policy.Setting[int]{Unit: "characters", Min: 5000, Max: 10_000_000, Premium: true,
 		About: "limits the characters that a user can translate per day. The default is about 2 hours of reading."})
 	secondsPerDay = policy.NewInt("transcribed_seconds_per_day", 1800, policy.Setting[int]{Unit: "seconds", Min: 300, Max: 86_400,
 		About: "limits the seconds of audio that a user can transcribe per day. The default allows 6 voice messages of the maximum " +
@@ -59,6 +59,9 @@ func original(v *entity.View, req *pb.OriginalRequest) (*pb.OriginalResponse, er
 }
 
 func allowed(v *entity.View, req *pb.TranslationAllowedRequest) (*pb.TranslationAllowedResponse, error) {
+	if (req.Voice || req.Automatic) && !user.HasPremiumFeatures(v) {
+		return nil, errPremiumRequired
+	}
 	return &pb.TranslationAllowedResponse{Strict: user.IsMinor(v)}, requireConsent(v, req.Voice)
 }
 
@@ -75,7 +78,7 @@ func requireConsent(v entity.Viewer, voice bool) error {
 // spend charges or refunds the quota. The quota row survives a withdrawal of consent, so that withdrawing
 // cannot reset it.
 func spend(tx *entity.Tx, req *pb.SpendTranslationRequest) (*pb.SpendTranslationResponse, error) {
-	key, most := pb.TranslationQuotaKey{}, charsPerDay.Of(tx)
+	key, most := pb.TranslationQuotaKey{}, user.Limit(tx, charsPerDay)
 	if req.Voice {
 		key.Kind, most = 1, secondsPerDay.Of(tx)
 	}

@@ -7,6 +7,7 @@
 package console
 
 import (
+	"context"
 	"strings"
 	"time"
 
@@ -53,7 +54,8 @@ type Console struct {
 	Settings func() []Setting
 	Mailbox  *signin.Mailbox // may be nil
 
-	Diagnostics DiagnosticTotals
+	Diagnostics   DiagnosticTotals
+	FlushAdCounts func(context.Context) // stores this node's pending views and clicks
 
 	recent  recentViews
 	stats   tableStats
@@ -84,6 +86,13 @@ func (c *Console) Handlers() map[string]httpapi.ConsoleHandler {
 		"log":             listOf("lines", c.Log.Lines),
 		"configuration":   listOf("settings", c.Settings),
 		"mailbox":         listOf("codes", c.Mailbox.Codes),
+
+		"campaigns":          httpapi.JSONHandler(c.campaigns),
+		"campaigns/create":   httpapi.JSONHandler(c.createCampaign),
+		"campaigns/pause":    httpapi.JSONHandler(c.pauseCampaign),
+		"campaigns/delete":   httpapi.JSONHandler(c.deleteCampaign),
+		"campaigns/audience": httpapi.JSONHandler(c.addAudience),
+		"campaigns/stats":    httpapi.JSONHandler(c.campaignStats),
 	}
 }
 

@@ -52,6 +52,12 @@ type geoRecord struct {
 	Anonymous bool   `maxminddb:"is_anonymous"`
 }
 
+// Locate returns the country code and the English city name of an address. Each is empty if unknown.
+func (all GeoIP) Locate(address netip.Addr) (country, city string) {
+	record := all.find(address)
+	return record.Country.Code, record.City.Names["en"]
+}
+
 func (all GeoIP) find(address netip.Addr) (n geoRecord) {
 	for _, m := range all {
 		_ = m.Lookup(address.Unmap()).Decode(&n) // A failed lookup must not block sign-in.

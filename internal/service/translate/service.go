@@ -156,11 +156,12 @@ func (s *Service) Stop() { s.stop() }
 type request struct {
 	*Service
 	*tenant
-	caller  entity.Caller
-	allowed func() error // returns an error once the device is signed out or the key is revoked
-	place   *pb.OriginalRequest
-	voice   bool
-	strict  bool // whether the caller is a minor
+	caller    entity.Caller
+	allowed   func() error // returns an error once the device is signed out or the key is revoked
+	place     *pb.OriginalRequest
+	voice     bool
+	automatic bool // whether the caller is translating a whole chat
+	strict    bool // whether the caller is a minor
 }
 
 // Mount adds the translation methods to h.
@@ -188,6 +189,7 @@ func (s *Service) Answer(from *httpapi.RequestInfo, req proto.Message) (proto.Me
 	switch req := req.(type) {
 	case *pb.TranslateRequest:
 		v.place = &pb.OriginalRequest{ConversationId: req.ConversationId, Seq: req.Seq}
+		v.automatic = req.Automatic
 		return v.translate(req.Language)
 	case *pb.TranscribeRequest:
 		v.place, v.voice = &pb.OriginalRequest{ConversationId: req.ConversationId, Seq: req.Seq}, true
@@ -231,7 +233,7 @@ func (v *request) read() (*pb.OriginalResponse, error) {
 	if err := v.allowed(); err != nil {
 		return nil, err
 	}
-	allowed, err := call[*pb.TranslationAllowedResponse](v, &pb.TranslationAllowedRequest{Voice: v.voice})
+	allowed, err := call[*pb.TranslationAllowedResponse](v, &pb.TranslationAllowedRequest{Voice: v.voice, Automatic: v.automatic})
 	if err != nil {
 		return nil, err
 	}

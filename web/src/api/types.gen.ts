@@ -1405,6 +1405,28 @@ export interface Methods {
    * the user who added them.
    */
   'Posts.View': [ViewPostsRequest, ViewPostsResponse];
+  /** Get returns the tenant's offer and the caller's status. */
+  'Premium.Get': [GetPremiumRequest, GetPremiumResponse];
+  /**
+   * Subscribe returns the URL of the provider's checkout page. It returns the same URL until that page is
+   * paid or expires. It fails with `premium_already_active` if the caller has premium.
+   */
+  'Premium.Subscribe': [SubscribePremiumRequest, SubscribePremiumResponse];
+  /**
+   * SetRenewal cancels or resumes the caller's subscription. After a cancellation, premium lasts until the
+   * end of the paid period.
+   */
+  'Premium.SetRenewal': [SetPremiumRenewalRequest, SetPremiumRenewalResponse];
+  /**
+   * Refresh fetches the caller's subscription from the provider. Call it after checkout, because the
+   * provider's webhook can be late.
+   */
+  'Premium.Refresh': [RefreshPremiumRequest, RefreshPremiumResponse];
+  /**
+   * Grant gives a user premium, for example after a purchase in an app store. It replaces the previous
+   * grant, and does not affect a subscription. It requires a server key with the `users` scope.
+   */
+  'Premium.Grant': [GrantPremiumRequest, GrantPremiumResponse];
   /**
    * SetStatus sets the status text that is shown with the caller's presence, and sends StatusChanged to
    * the caller's devices. It fails with `status_too_long` beyond `max_status_chars`.
@@ -1812,6 +1834,20 @@ export interface Methods {
   'Credentials.FindUser': [FindUserByAddressRequest, FindUserByAddressResponse];
   /** Log returns a page of the caller's security log, newest first. */
   'Credentials.Log': [SecurityLogRequest, SecurityLogResponse];
+  /**
+   * Get returns an ad for a channel, or nothing. Premium users and minors never get one. Call it when the
+   * user opens the channel, and cache the result for 5 minutes.
+   */
+  'Sponsored.Get': [GetSponsoredRequest, GetSponsoredResponse];
+  /**
+   * Record reports what the caller did with an ad. The server stores only daily totals, and which ads the
+   * caller has hidden. It ignores an ad that Get would not return.
+   */
+  'Sponsored.Record': [RecordSponsoredRequest, RecordSponsoredResponse];
+  /** GetTopic returns a channel's topic and language. The caller must be a subscriber. */
+  'Sponsored.GetTopic': [GetChannelTopicRequest, GetChannelTopicResponse];
+  /** SetTopic replaces a channel's topic and language. It requires the CHANGE_SETTINGS right. */
+  'Sponsored.SetTopic': [SetChannelTopicRequest, SetChannelTopicResponse];
   /** List returns the caller's installed packs and recently sent stickers. */
   'Stickers.List': [ListStickersRequest, ListStickersResponse];
   /** GetPack returns a pack with all of its stickers. The pack need not be installed. */
@@ -1903,7 +1939,8 @@ export interface Methods {
    * the audio track. The caller must be able to read the message, and the call can take several minutes.
    *
    * It fails with `transcription_consent_required` without the "transcription" consent, and with
-   * `daily_transcription_limit_reached` beyond `transcribed_seconds_per_day`.
+   * `daily_transcription_limit_reached` beyond `transcribed_seconds_per_day`. If the tenant offers premium,
+   * other users get `premium_required`.
    */
   'Translations.Transcribe': [TranscribeRequest, TranscribeResponse];
   /**
@@ -2097,6 +2134,7 @@ export type Query =
   | 'Posts.OfPerson'
   | 'Posts.Get'
   | 'Posts.Audience'
+  | 'Premium.Get'
   | 'Previews.Settings'
   | 'Privacy.Get'
   | 'Privacy.Exceptions'
@@ -2124,6 +2162,7 @@ export type Query =
   | 'Credentials.List'
   | 'Credentials.ShowLink'
   | 'Credentials.Log'
+  | 'Sponsored.GetTopic'
   | 'Stickers.List'
   | 'Stickers.GetPack'
   | 'Terms.Get'
@@ -2249,6 +2288,9 @@ export interface Events {
   PollVoted: PollVoted;
   PollClosed: PollClosed;
   PostChanged: PostChanged;
+  PremiumChanged: PremiumChanged;
+  PremiumRefreshDue: PremiumRefreshDue;
+  PremiumDeletionDue: PremiumDeletionDue;
   StatusChanged: StatusChanged;
   PrivacyChanged: PrivacyChanged;
   PersonBlocked: PersonBlocked;
@@ -9596,6 +9638,82 @@ export interface PostChanged {
   seq?: number;
 }
 
+export type GetPremiumRequest = Record<string, never>;
+
+export interface GetPremiumResponse {
+  /** Whether the tenant offers premium. If not, all other fields are empty. */
+  enabled?: boolean;
+  /** Whether the caller has premium. */
+  active?: boolean;
+  /** When premium ends or renews, in Unix milliseconds. Set only if it is active. */
+  until?: number;
+  state?: PremiumBillingState;
+  /** For new subscribers, in the currency's minor units. Zero if premium is not for sale. */
+  price?: number;
+  /** An ISO 4217 code. */
+  currency?: string;
+  /** "month" or "year". */
+  interval?: string;
+  limits?: PremiumLimit[];
+  /** Whether the caller would see sponsored messages without premium. */
+  removes_ads?: boolean;
+}
+
+/** A PremiumLimit is a limit that premium raises. */
+export interface PremiumLimit {
+  /** The policy key, such as "max_file_bytes". */
+  name?: string;
+  standard?: number;
+  premium?: number;
+}
+
+export type SubscribePremiumRequest = Record<string, never>;
+
+export interface SubscribePremiumResponse {
+  url?: string;
+}
+
+export interface SetPremiumRenewalRequest {
+  renews?: boolean;
+}
+
+export type SetPremiumRenewalResponse = Record<string, never>;
+
+export type RefreshPremiumRequest = Record<string, never>;
+
+export type RefreshPremiumResponse = Record<string, never>;
+
+export interface GrantPremiumRequest {
+  request_id?: string;
+  user_id: string;
+  /** A future time in Unix milliseconds, or 0 to revoke the grant. */
+  until?: number;
+}
+
+export type GrantPremiumResponse = Record<string, never>;
+
+/**
+ * PremiumChanged reports a change to the user's grant or subscription. Call Premium.Get for the new status.
+ * No event is sent when `until` passes.
+ */
+export type PremiumChanged = Record<string, never>;
+
+/** PremiumRefreshDue makes the server fetch the user's subscription. Clients can ignore it. */
+export type PremiumRefreshDue = Record<string, never>;
+
+/** PremiumDeletionDue makes the server process a PremiumDeletion. Clients never receive it. */
+export type PremiumDeletionDue = Record<string, never>;
+
+export type PremiumBillingState =
+  /** There is no subscription. */
+  | 'STATE_UNSPECIFIED'
+  | 'AWAITING_CHECKOUT'
+  | 'RENEWING'
+  /** Canceled. It can be resumed until the period ends. */
+  | 'NOT_RENEWING'
+  /** A payment failed, and the provider is retrying it. */
+  | 'PAST_DUE';
+
 export interface SetStatusRequest {
   request_id?: string;
   /** A single line of text. An empty string clears the status. */
@@ -11205,6 +11323,89 @@ export interface SignedIn {
   app?: string;
 }
 
+/** A Reason is a targeting rule that applied, for "Why this ad". */
+export type SponsoredMessageReason =
+  | 'REASON_UNSPECIFIED'
+  | 'CHANNEL_TOPIC'
+  | 'CHANNEL_LANGUAGE'
+  /** The country or city of the caller's IP address. */
+  | 'LOCATION'
+  /** The topics of the caller's large public channels. */
+  | 'INTEREST'
+  /** The advertiser's list of phone number hashes. */
+  | 'AUDIENCE';
+
+/** A SponsoredMessage is an ad. Label it as sponsored, and render its text without formatting. */
+export interface SponsoredMessage {
+  campaign_id?: number;
+  advertiser?: string;
+  text?: string;
+  url?: string;
+  reasons?: SponsoredMessageReason[];
+  /** When the campaign ends, in Unix milliseconds. */
+  ends_at?: number;
+}
+
+export interface GetSponsoredRequest {
+  conversation_id?: number;
+}
+
+export interface GetSponsoredResponse {
+  message?: SponsoredMessage;
+}
+
+export type RecordSponsoredRequestAction =
+  | 'ACTION_UNSPECIFIED'
+  | 'VIEW'
+  | 'CLICK'
+  | 'HIDE'
+  /** Also hides the ad. */
+  | 'REPORT';
+
+export interface RecordSponsoredRequest {
+  conversation_id?: number;
+  campaign_id?: number;
+  action?: RecordSponsoredRequestAction;
+}
+
+export type RecordSponsoredResponse = Record<string, never>;
+
+export interface GetChannelTopicRequest {
+  conversation_id: number;
+}
+
+export interface GetChannelTopicResponse {
+  topic?: ChannelTopicTopic;
+  language?: string;
+  /** The size from which a public channel has ads. Zero if the tenant shows none. */
+  min_subscribers?: number;
+}
+
+export interface SetChannelTopicRequest {
+  conversation_id: number;
+  request_id?: string;
+  topic?: ChannelTopicTopic;
+  /** An ISO 639-1 code, such as "en". Optional. */
+  language?: string;
+}
+
+export type SetChannelTopicResponse = Record<string, never>;
+
+export type ChannelTopicTopic =
+  | 'TOPIC_UNSPECIFIED'
+  | 'NEWS'
+  | 'POLITICS'
+  | 'FINANCE'
+  | 'TECHNOLOGY'
+  | 'EDUCATION'
+  | 'ENTERTAINMENT'
+  | 'HUMOR'
+  | 'GAMES'
+  | 'SPORTS'
+  | 'TRAVEL'
+  | 'FOOD'
+  | 'SHOPPING';
+
 /** A StickerPack is a named, ordered set of stickers. */
 export interface StickerPack {
   /** An unguessable ID, or "builtin" for the pack that every user has. */
@@ -11499,6 +11700,8 @@ export interface TranslateRequest {
   seq?: number;
   /** The target language, from the list that Capabilities returns. */
   language?: string;
+  /** Set this when translating a whole chat. If the tenant offers premium, other users get `premium_required`. */
+  automatic?: boolean;
 }
 
 export interface TranslateResponse {

@@ -7,6 +7,7 @@ import '../ui/kith.css';
 import './console.css';
 import { Icon, Logo, type IconName } from '../ui/icons.tsx';
 import { signIn, signOut, signInError, tenant, useQuery } from './api.ts';
+import { Campaign, Campaigns } from './campaigns.tsx';
 import { Cluster } from './cluster.tsx';
 import { Conversation, Conversations, Live } from './conversations.tsx';
 import { DeadLetters, Mailbox, Webhooks } from './deliveries.tsx';
@@ -37,6 +38,7 @@ const places: NavItem[] = [
   { path: 'deadletters', name: 'Dead letters', icon: 'letter', All: DeadLetters },
   { path: 'webhooks', name: 'Webhooks', icon: 'hook', All: Webhooks },
   { path: 'diagnostics', name: 'Crashes and usage', icon: 'warn', All: Diagnostics },
+  { path: 'campaigns', name: 'Sponsored messages', icon: 'megaphone', All: Campaigns, One: Campaign },
   { path: 'mailbox', name: 'Mailbox', icon: 'at', All: Mailbox },
   { path: 'tenants', name: 'Tenants', icon: 'tribes', All: Tenants, One: Tenant, under: 'System' },
   { path: 'storage', name: 'Storage', icon: 'store', All: Storage },

@@ -5,6 +5,7 @@ import { useEffect } from 'preact/hooks';
 import { call } from '../api/socket.ts';
 import { isEncrypted } from '../store/encrypted.ts';
 import { Icon } from '../ui/icons.tsx';
+import { Lazy } from '../ui/lazy.tsx';
 import { Switch } from '../ui/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
 import { setDraft, draftIn } from '../messages/drafts.ts';
@@ -201,6 +202,7 @@ function SendSheet({ dialog: d, asDocuments }: { dialog: Dialog; asDocuments: bo
             onKeyDown={keys}
           />
         </label>
+{!isEncrypted(dialog.conversation_id) && offered.value.some(({ file }) => file.size > largest.value) && <Lazy load={() => import('../premium/prompts.tsx')} what="PremiumHint" props={{ limit: 'max_file_bytes' }} quiet />}
         <footer class="ends">
           <button
             type="button"

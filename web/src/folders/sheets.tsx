@@ -4,6 +4,7 @@ import type { ChatFolder } from '../api/types.gen.ts';
 import { t } from '../i18n/all.ts';
 import type { Dialog } from '../store/dialog.ts';
 import { Icon } from '../ui/icons.tsx';
+import { Lazy } from '../ui/lazy.tsx';
 import { RowLabel, Switch } from '../ui/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
 import { useFolderCommand } from './command.tsx';
@@ -90,7 +91,7 @@ function NewFolderButton({ open }: { open: () => void }) {
           {strings.newFolder}
         </button>
       ) : (
-        <p class="small soft">{strings.limitReached}</p>
+        <div><p class="small soft">{strings.limitReached}</p><Lazy load={() => import('../premium/prompts.tsx')} what="PremiumHint" props={{ limit: 'max_folders' }} quiet /></div>
       )}
     </footer>
   );

@@ -3,6 +3,7 @@
 import type { Signal } from '@preact/signals';
 import type { GetGroupResponse, Role } from '../api/types.gen.ts';
 import { Select, Rows, Switch } from '../ui/rows.tsx';
+import { Lazy } from '../ui/lazy.tsx';
 import type { Dialog } from '../store/dialog.ts';
 import { enqueue } from '../store/outbox.ts';
 import { formatDuration, t } from '../i18n/all.ts';
@@ -72,6 +73,7 @@ export function Rules({ dialog: d, group }: { dialog: Dialog; group: Signal<GetG
           />
         )}
       </Rows>
+{channel && <Lazy load={() => import('../sponsored/topic.tsx')} what="ChannelTopicSettings" props={{ conversation_id }} quiet />}
       <h2>{strings.membersCan}</h2>
       <Rows>
         {applicableRights(channel ? ['REACT'] : contentRights, now).map((right) => (

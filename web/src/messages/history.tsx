@@ -15,6 +15,7 @@ import { Answers } from '../assistant/entry.tsx';
 import { refOf } from '../files/content.ts';
 import { useActivity } from '../groups/activity.ts';
 import { moveFocusSideways } from '../ui/keyboard.ts';
+import { Lazy } from '../ui/lazy.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { modalCount } from '../ui/sheet.tsx';
 import { route } from '../route.ts';
@@ -72,6 +73,7 @@ export function History({ dialog: d, seq }: { dialog: Dialog; seq?: number }) {
         <ol class="log" data-protected={d.info?.protected || undefined}>
           <MessageGroups dialog={d} rows={rows} activity={activity} unsent={unsent} fresh={view.fresh} />
           {view.atNow() && <Answers dialog={d} rows={rows} />}
+{view.atNow() && d.info?.type === 'CHANNEL' && d.info.username && <Lazy load={() => import('../sponsored/message.tsx')} what="SponsoredSlot" props={{ conversation }} quiet />}
         </ol>
       </div>
       {/* biome-ignore lint/a11y/useKeyWithClickEvents: handles events that bubble from its buttons */}

@@ -5,6 +5,7 @@ import { useEffect } from 'preact/hooks';
 import { assistants, catalog } from '../assistant/catalog.ts';
 import { staffRoles, unreadCases } from '../cases/state.ts';
 import { deviceState } from '../encryption/state.ts';
+import { premium } from '../premium/state.ts';
 import { PersonAvatar } from '../ui/avatar.tsx';
 import { Icon, type IconName } from '../ui/icons.tsx';
 import { Lazy } from '../ui/lazy.tsx';
@@ -31,6 +32,7 @@ const privacy = () => import('../people/privacy.tsx');
 const Privacy = () => <Lazy load={privacy} what="Privacy" />;
 const terms = () => import('../legal/terms.tsx');
 const Terms = () => <Lazy load={terms} what="Terms" />;
+const Premium = () => <Lazy load={() => import('../premium/settings.tsx')} what="PremiumSettings" />;
 const Security = () => <Lazy load={() => import('../accounts/security.tsx')} what="Security" />;
 const Encryption = () => <Lazy load={() => import('../encryption/settings.tsx')} what="EncryptionSettings" />;
 const ProfilePreview = () => <Lazy load={privacy} what="ProfilePreview" />;
@@ -52,6 +54,7 @@ const pages: Record<keyof typeof t.settingsPages, Page> = {
   devices: { icon: 'laptop', page: Devices, value: () => (devices.value ? formatNumber(devices.value.length) : '') },
   appearance: { icon: 'contrast', page: Appearance, value: () => t.themes[theme.value] },
   language: { icon: 'globe', page: Language, value: () => languages[language.value] },
+  premium: { icon: 'star', page: Premium },
   storage: {
     icon: 'box',
     page: StorageSettings,
@@ -89,6 +92,7 @@ export function Settings() {
             </a>
           )}
           {(Object.keys(pages) as Name[])
+            .filter((p) => p !== 'premium' || premium.value.enabled)
             .filter((p) => p !== 'profile' && (p !== 'assistants' || assistants().length || catalog.value?.agreed))
             .filter((p) => p !== 'encryption' || deviceState.value !== 'unavailable')
             .map((p) => (

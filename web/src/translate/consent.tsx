@@ -5,6 +5,7 @@ import { useSignal } from '@preact/signals';
 import { call, type ApiError } from '../api/socket.ts';
 import type { ConsentItem, Processor } from '../api/types.gen.ts';
 import { confirmTransfer } from '../legal/cross-border.ts';
+import { requirePremium } from '../premium/prompts.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { Select } from '../ui/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
@@ -27,6 +28,8 @@ export async function toggle(what: string, voice?: boolean, choose?: boolean) {
     if (!requested.value.includes(what)) setRequested([...requested.value, what]);
   };
   try {
+    const wholeChat = !what.includes('/');
+    if ((voice || wholeChat) && !(await requirePremium(voice ? 'transcription' : 'translation'))) return;
     const [{ consents }, { translator, transcriber, languages = [] }] = await Promise.all([
       call('Consents.List', {}),
       fetchOffer(),

@@ -58,6 +58,7 @@ const [pauses, pause] = [5, 1500];
 export async function fetchResult(
   place: { conversation_id: number; seq: number },
   to: string,
+  automatic: boolean,
   wanted: () => boolean,
 ): Promise<TranslateResponse | undefined> {
   if (free > 0) free--;
@@ -69,7 +70,7 @@ export async function fetchResult(
     for (let n = 0; wanted(); n++) {
       try {
         return await (to
-          ? httpCall('Translations.Translate', { ...place, language: to }, requestTimeout)
+          ? httpCall('Translations.Translate', { ...place, language: to, automatic }, requestTimeout)
           : httpCall('Translations.Transcribe', place, requestTimeout));
       } catch (no) {
         if ((no as ApiError).code !== 'exhausted' || n === pauses) throw no;

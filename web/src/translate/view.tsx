@@ -46,7 +46,7 @@ export function MessageTranslation({ conversation, seq, content, chosen, audio }
     const ask = async () => {
       busy = true;
       try {
-        const got = await fetchResult({ conversation_id: conversation, seq }, to, wanted);
+        const got = await fetchResult({ conversation_id: conversation, seq }, to, !chosen, wanted);
         busy = false;
         if (got && here) {
           results.set(source, { ...got, into: to });
@@ -58,7 +58,7 @@ export function MessageTranslation({ conversation, seq, content, chosen, audio }
         if (here && chosen) failed.value = no;
         else if (
           here &&
-          (no.passing || (no.code === 'denied' && !(await agreed())) || (no.code === 'too_large' && !isLong(content)))
+          (no.passing || no.reason === 'premium_required' || (no.code === 'denied' && !(await agreed())) || (no.code === 'too_large' && !isLong(content)))
         )
           stopped.value = errorMessage(no);
       }

@@ -59,6 +59,7 @@ export const en = {
     help: 'Help and support',
     invite: 'Invite friends',
     profile: 'Profile',
+    premium: 'Premium',
     privacy: 'Privacy',
     notifications: 'Notifications',
     security: 'Security',

@@ -49,6 +49,7 @@ export const ru: LazyStrings = {
     help: 'Помощь и поддержка',
     invite: 'Пригласить друзей',
     profile: 'Профиль',
+    premium: 'Premium',
     privacy: 'Конфиденциальность',
     notifications: 'Уведомления',
     security: 'Безопасность',

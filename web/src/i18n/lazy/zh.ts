@@ -40,6 +40,7 @@ export const zh: LazyStrings = {
     help: '帮助与客服',
     invite: '邀请好友',
     profile: '个人资料',
+    premium: 'Premium',
     privacy: '隐私',
     notifications: '通知',
     security: '安全',

@@ -1,0 +1,27 @@
+package sim
+
+import (
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// planPremium plans a grant, a subscription, and a deletion at the payment provider.
+func (d *driver) planPremium() {
+	who, until := d.signInCaller(d.pick(userIDs...)), d.w.core.Now().Add(time.Hour).UnixMilli()
+	server := entity.Caller{Tenant: who.Tenant}
+	d.planOwn(who, &pb.ConnectDeviceRequest{IssuedAt: d.w.core.Now().Unix()})
+	d.planOwn(entity.KeyCaller(who.Tenant, "shop", ""), &pb.GrantPremiumRequest{UserId: who.User, Until: until})
+	d.planOwn(server, &pb.StorePremiumBillingRequest{User: who.Number, Billing: &pb.PremiumBilling{CustomerId: "cus_1", PaidUntil: until}})
+	d.planOwn(server, &pb.QueuePremiumDeletionRequest{Shard: 1, Deletion: &pb.PremiumDeletion{CustomerId: "cus_2"}})
+}
+
+// planCampaign plans an ad campaign that is counted and hidden.
+func (d *driver) planCampaign() {
+	who, until := d.signInCaller(d.pick(userIDs...)), d.w.core.Now().Add(time.Hour).UnixMilli()
+	server := entity.Caller{Tenant: who.Tenant}
+	d.planOwn(server, &pb.CreateCampaignRequest{Campaign: &pb.Campaign{Advertiser: "Shop", Text: "Sale", Url: "https://example.com", EndsAt: until}})
+	d.planOwn(server, &pb.AddCampaignCountsRequest{Entries: []*pb.AddCampaignCountsRequest_Entry{{Id: 1, Counts: &pb.CampaignCounts{Views: 1}}}})
+	d.planOwn(who, &pb.HideSponsoredRequest{Message: &pb.SponsoredMessage{CampaignId: 1, EndsAt: until}})
+}

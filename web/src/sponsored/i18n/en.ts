@@ -1,0 +1,37 @@
+export const en = {
+sponsored: 'Sponsored',
+why: 'Why this ad',
+placedBy: (name: string) => `${name} placed this ad in large public channels.`,
+reasons: {
+CHANNEL_TOPIC: 'It matches this channel’s topic.',
+CHANNEL_LANGUAGE: 'It matches this channel’s language.',
+LOCATION: 'It matches the country or city of your IP address.',
+INTEREST: 'You subscribe to several large public channels on its topic.',
+AUDIENCE: 'The advertiser uploaded a list that contains a hash of your phone number.',
+} as Record<string, string>,
+privacy: 'Your messages are never used to choose ads, and advertisers aren’t told who sees them.',
+removeAds: 'Remove ads with Premium',
+hide: 'Hide ad',
+report: 'Report ad',
+title: 'Sponsored messages',
+topic: 'Topic',
+topicHint: (n: string) => `Used to choose ads if the channel is public and has at least ${n} subscribers`,
+language: 'Language',
+notSet: 'Not set',
+topics: {
+NEWS: 'News',
+POLITICS: 'Politics',
+FINANCE: 'Finance',
+TECHNOLOGY: 'Technology',
+EDUCATION: 'Education',
+ENTERTAINMENT: 'Entertainment',
+HUMOR: 'Humor',
+GAMES: 'Games',
+SPORTS: 'Sports',
+TRAVEL: 'Travel',
+FOOD: 'Food',
+SHOPPING: 'Shopping',
+} as Record<string, string>,
+};
+
+export type Strings = typeof en;

@@ -1,0 +1,37 @@
+import type { Strings } from './en.ts';
+
+export const zh: Strings = {
+sponsored: '赞助',
+why: '为何显示此广告',
+placedBy: (name) => `${name} 在大型公开频道中投放了此广告。`,
+reasons: {
+CHANNEL_TOPIC: '它与此频道的主题相符。',
+CHANNEL_LANGUAGE: '它与此频道的语言相符。',
+LOCATION: '它与你的 IP 地址所在的国家或城市相符。',
+INTEREST: '你订阅了多个该主题的大型公开频道。',
+AUDIENCE: '广告主上传的名单中包含你的手机号哈希值。',
+},
+privacy: '你的消息绝不会用于选择广告，广告主也不会得知谁看到了广告。',
+removeAds: '使用 Premium 去除广告',
+hide: '隐藏广告',
+report: '举报广告',
+title: '赞助消息',
+topic: '主题',
+topicHint: (n) => `当频道公开且订阅者不少于 ${n} 人时，用于选择广告`,
+language: '语言',
+notSet: '未设置',
+topics: {
+NEWS: '新闻',
+POLITICS: '政治',
+FINANCE: '财经',
+TECHNOLOGY: '科技',
+EDUCATION: '教育',
+ENTERTAINMENT: '娱乐',
+HUMOR: '幽默',
+GAMES: '游戏',
+SPORTS: '体育',
+TRAVEL: '旅行',
+FOOD: '美食',
+SHOPPING: '购物',
+},
+};
