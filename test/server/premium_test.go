@@ -14,6 +14,8 @@ import (
 	"kith/internal/server/servertest"
 )
 
+var sponsoredSettings = []string{"tenants.demo.policy.sponsored_messages=true", "tenants.demo.policy.sponsored_min_subscribers=2"}
+
 // startPremiumProvider returns a fake provider that holds its webhooks, and the settings that sell premium through it.
 func startPremiumProvider(t *testing.T) (*fake.Server, []string) {
 	provider := fake.New()
@@ -79,6 +81,8 @@ func TestPremium_DeletionCancels(t *testing.T) {
 	provider, settings := startPremiumProvider(t)
 	s := startServer(t, t.TempDir(), settings...)
 	must(t, fake.Pay(s.clientFor(t, "ann").premiumCheckout()))
+	dan := s.clientFor(t, "dan")
+	must(t, fake.Pay(dan.premiumCheckout()))
 	deliverHeldEvents(t, provider)
 	must(t, fake.Pay(s.clientFor(t, "bob").premiumCheckout())) // The server does not learn of this payment.
 	s.clientFor(t, "cat").premiumCheckout()
@@ -88,6 +92,7 @@ func TestPremium_DeletionCancels(t *testing.T) {
 		outage.Do(func() { fault = fake.LoseRequest })
 		return fault
 	})
+	dan.call("Payments.Forget", `{}`)
 	for _, user := range []string{"ann", "bob", "cat"} {
 		s.erase(t, user)
 	}
@@ -96,12 +101,13 @@ func TestPremium_DeletionCancels(t *testing.T) {
 		return totals.Customers+totals.Subscriptions+totals.Open == 0
 	})
 	deliverHeldEvents(t, provider)
+	dan.call("Premium.Get", `{}`).Want(t, 200, `"active":true`).WantNot(t, "state")
 }
 
 func TestPremium_OnePurchaseStopsAdsOnThreeNodes(t *testing.T) {
 	t.Parallel()
 	provider, settings := startPremiumProvider(t)
-	a, b, c := startCluster(t, settings...)
+	a, b, c := startCluster(t, append(settings, sponsoredSettings...)...)
 	ann, channel := b.clientFor(t, "ann"), b.createSponsoredChannel(t)
 	ann.call("Sponsored.Get", `{"conversation_id":%s}`, channel).Want(t, 200, "Sale")
 
@@ -133,7 +139,7 @@ func TestPremium_OnePurchaseStopsAdsOnThreeNodes(t *testing.T) {
 func TestSponsored_CountsEachViewerOnce(t *testing.T) {
 	t.Parallel()
 	const record = `{"conversation_id":%s,"campaign_id":1,"action":%q}`
-	s := startServer(t, t.TempDir())
+	s := startServer(t, t.TempDir(), sponsoredSettings...)
 	channel := s.createSponsoredChannel(t)
 	for i := range 100 {
 		s.clientFor(t, fmt.Sprint("viewer", i/2)).call("Sponsored.Record", record, channel, "VIEW")

@@ -12,6 +12,7 @@ import './budget.test.mjs';
 import './accounts.test.mjs';
 import './service-messages.test.mjs';
 import './first-use.test.mjs';
+import './premium.test.mjs';
 import './console.test.mjs';
 import './files.test.mjs';
 import './encryption.test.mjs';

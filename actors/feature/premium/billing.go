@@ -54,6 +54,14 @@ func poll(tx *entity.Tx, req *pb.PollPremiumRequest) (*pb.PollPremiumResponse, e
 	return &pb.PollPremiumResponse{}, nil
 }
 
+// beforeForgetUserPaymentData ends the subscription with its card, but keeps the time that is paid for.
+func beforeForgetUserPaymentData(tx *entity.Tx, _ *pb.ForgetUserPaymentDataRequest) error {
+	if account, _ := user.PremiumAccounts.Get(tx); deleteAtProvider(tx, account.GetBilling()) {
+		setBilling(tx, &pb.PremiumBilling{PaidUntil: account.Billing.PaidUntil})
+	}
+	return nil
+}
+
 func onAccountErased(tx *entity.Tx, _ *pb.AccountErased) error {
 	if account, ok := user.PremiumAccounts.Get(tx); ok {
 		deleteAtProvider(tx, account.Billing)

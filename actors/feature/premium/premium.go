@@ -20,6 +20,7 @@ var Feature = entity.Feature{Name: "premium", Parts: []entity.Part{
 	entity.Query(loadBilling),
 	entity.Command(storeBilling),
 	entity.Command(poll),
+	entity.Before(beforeForgetUserPaymentData),
 	entity.After(onAccountErased),
 	entity.Command(queueDeletion),
 	entity.Query(getDeletion),

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"net"
+	"net/url"
 	"strings"
 
 	"google.golang.org/protobuf/proto"
@@ -35,7 +37,7 @@ type snapshot struct {
 
 // subscribe returns the user's open checkout, or creates one. A user cannot pay twice, because a URL is
 // revealed only after its checkout is stored, and a stored checkout is replaced only after it has closed.
-func (op *operation) subscribe(caller entity.Caller) (*pb.SubscribePremiumResponse, error) {
+func (op *operation) subscribe(caller entity.Caller, origin string) (*pb.SubscribePremiumResponse, error) {
 	if op.tenant.Policy.Premium.Price == 0 {
 		return nil, errPremiumNotForSale
 	}
@@ -53,7 +55,7 @@ func (op *operation) subscribe(caller entity.Caller) (*pb.SubscribePremiumRespon
 		case current.checkoutURL != "":
 			return &pb.SubscribePremiumResponse{Url: current.checkoutURL}, nil
 		}
-		checkout, err := op.createCheckout(caller.Number, current.billing.GetCustomerId())
+		checkout, err := op.createCheckout(caller.Number, current.billing.GetCustomerId(), origin)
 		if err != nil {
 			return nil, err
 		}
@@ -69,7 +71,7 @@ func (op *operation) subscribe(caller entity.Caller) (*pb.SubscribePremiumRespon
 }
 
 // createCheckout first deletes the previous customer, if any, so that a past-due subscription cannot recover.
-func (op *operation) createCheckout(user uint64, previousCustomer string) (*payment.Checkout, error) {
+func (op *operation) createCheckout(user uint64, previousCustomer, origin string) (*payment.Checkout, error) {
 	if previousCustomer != "" {
 		if err := op.provider.DeleteCustomer(op.ctx, previousCustomer); err != nil {
 			return nil, err
@@ -79,8 +81,22 @@ func (op *operation) createCheckout(user uint64, previousCustomer string) (*paym
 	return op.provider.CreateCheckout(op.ctx, payment.CheckoutRequest{
 		Reference: fmt.Sprint(referencePrefix, user), Title: "Premium",
 		Amount: plan.Price, Currency: plan.Currency, Interval: plan.Interval,
-		ReturnURL: base + "/#/settings/premium", WebhookURL: base + webhookPath + op.tenant.Name,
+		ReturnURL: returnOrigin(base, origin) + "/#/settings/premium", WebhookURL: base + webhookPath + op.tenant.Name,
 	})
+}
+
+// returnOrigin returns where the browser goes after checkout. A development server has several loopback
+// origins, and the user is signed in only on the one that sent the request.
+func returnOrigin(publicURL, requestOrigin string) string {
+	if isLoopback(publicURL) && isLoopback(requestOrigin) {
+		return requestOrigin
+	}
+	return publicURL
+}
+
+func isLoopback(origin string) bool {
+	u, err := url.Parse(origin)
+	return err == nil && (u.Hostname() == "localhost" || net.ParseIP(u.Hostname()).IsLoopback())
 }
 
 func (op *operation) setRenewal(user uint64, renews bool) error {

@@ -90,7 +90,7 @@ func (s *Service) Answer(from *httpapi.RequestInfo, req proto.Message) (resp pro
 	err = s.run(s.Tenants.Get(from.Caller.Tenant), func(op *operation) (err error) {
 		switch req := req.(type) {
 		case *pb.SubscribePremiumRequest:
-			resp, err = op.subscribe(from.Caller)
+			resp, err = op.subscribe(from.Caller, from.Header("Origin"))
 		case *pb.SetPremiumRenewalRequest:
 			resp, err = &pb.SetPremiumRenewalResponse{}, op.setRenewal(from.Caller.Number, req.Renews)
 		case *pb.RefreshPremiumRequest:

@@ -16,7 +16,9 @@ const statuses: Record<string, string> = {
   DISABLED: 'Disabled by policy',
 };
 
-const Status = ({ status }: CampaignItem) => <span class={status === 'RUNNING' ? 'chip good' : 'chip'}>{statuses[status!]}</span>;
+const Status = ({ status }: CampaignItem) => (
+  <span class={status === 'RUNNING' ? 'chip good' : 'chip'}>{statuses[status!]}</span>
+);
 const formatDay = (at: number) => new Date(at).toISOString().slice(0, 10);
 const useCampaigns = () => useQuery<ListCampaignsResponse>('campaigns', { tenant: tenant.value });
 
@@ -34,7 +36,13 @@ export function Campaigns() {
     <Page
       title="Sponsored messages"
       says={query.answer && summary}
-      tools={min_subscribers && <button class="button little main" onClick={showDialog(true)}>New campaign</button>}
+      tools={
+        min_subscribers && (
+          <button class="button little main" onClick={showDialog(true)}>
+            New campaign
+          </button>
+        )
+      }
       asked={query}
     >
       {({ items = [] }) => (
@@ -98,7 +106,8 @@ function Details({ item }: { item: CampaignItem }) {
         Link: c.url,
         ...(c.starts_at && { 'First day': formatDay(c.starts_at) }),
         'Last day': formatDay(c.ends_at! - 1),
-        [c.by_interest ? 'Topics and interests' : 'Topics']: c.topics?.map((topic) => en.topics[topic]).join(', ') ?? 'Any',
+        [c.by_interest ? 'Topics and interests' : 'Topics']:
+          c.topics?.map((topic) => en.topics[topic]).join(', ') ?? 'Any',
         Language: c.language ?? 'Any',
         ...(c.locations && { 'Only in': c.locations.join('; ') }),
         ...(c.excluded_locations && { 'Never in': c.excluded_locations.join('; ') }),
@@ -114,7 +123,8 @@ function Actions({ item, reload }: { item: CampaignItem; reload: () => void }) {
     uploading.value = open;
     reload();
   };
-  const togglePause = () => runAction('campaigns/pause', { ...target, paused: !paused }, paused ? 'Resumed.' : 'Paused.').then(reload);
+  const togglePause = () =>
+    runAction('campaigns/pause', { ...target, paused: !paused }, paused ? 'Resumed.' : 'Paused.').then(reload);
   const confirmDelete = () => {
     confirmation.value = {
       title: 'Delete this campaign?',
@@ -125,9 +135,19 @@ function Actions({ item, reload }: { item: CampaignItem; reload: () => void }) {
   };
   return (
     <div class="asks">
-      {item.status !== 'ENDED' && <button class="button" onClick={togglePause}>{paused ? 'Resume' : 'Pause'}</button>}
-      {item.campaign!.audience_only && <button class="button" onClick={showDialog(true)}>Upload audience</button>}
-      <button class="button bad" onClick={confirmDelete}>Delete</button>
+      {item.status !== 'ENDED' && (
+        <button class="button" onClick={togglePause}>
+          {paused ? 'Resume' : 'Pause'}
+        </button>
+      )}
+      {item.campaign!.audience_only && (
+        <button class="button" onClick={showDialog(true)}>
+          Upload audience
+        </button>
+      )}
+      <button class="button bad" onClick={confirmDelete}>
+        Delete
+      </button>
       {uploading.value && <AudienceDialog id={item.id!} close={showDialog(false)} />}
     </div>
   );

@@ -202,7 +202,14 @@ function SendSheet({ dialog: d, asDocuments }: { dialog: Dialog; asDocuments: bo
             onKeyDown={keys}
           />
         </label>
-{!isEncrypted(dialog.conversation_id) && offered.value.some(({ file }) => file.size > largest.value) && <Lazy load={() => import('../premium/prompts.tsx')} what="PremiumHint" props={{ limit: 'max_file_bytes' }} quiet />}
+        {!isEncrypted(dialog.conversation_id) && offered.value.some(({ file }) => file.size > largest.value) && (
+          <Lazy
+            load={() => import('../premium/prompts.tsx')}
+            what="PremiumHint"
+            props={{ limit: 'max_file_bytes' }}
+            quiet
+          />
+        )}
         <footer class="ends">
           <button
             type="button"

@@ -91,7 +91,15 @@ function NewFolderButton({ open }: { open: () => void }) {
           {strings.newFolder}
         </button>
       ) : (
-        <div><p class="small soft">{strings.limitReached}</p><Lazy load={() => import('../premium/prompts.tsx')} what="PremiumHint" props={{ limit: 'max_folders' }} quiet /></div>
+        <div>
+          <p class="small soft">{strings.limitReached}</p>
+          <Lazy
+            load={() => import('../premium/prompts.tsx')}
+            what="PremiumHint"
+            props={{ limit: 'max_folders' }}
+            quiet
+          />
+        </div>
       )}
     </footer>
   );

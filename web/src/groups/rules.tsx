@@ -73,7 +73,14 @@ export function Rules({ dialog: d, group }: { dialog: Dialog; group: Signal<GetG
           />
         )}
       </Rows>
-{channel && <Lazy load={() => import('../sponsored/topic.tsx')} what="ChannelTopicSettings" props={{ conversation_id }} quiet />}
+      {channel && (
+        <Lazy
+          load={() => import('../sponsored/topic.tsx')}
+          what="ChannelTopicSettings"
+          props={{ conversation_id }}
+          quiet
+        />
+      )}
       <h2>{strings.membersCan}</h2>
       <Rows>
         {applicableRights(channel ? ['REACT'] : contentRights, now).map((right) => (

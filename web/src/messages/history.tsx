@@ -73,7 +73,9 @@ export function History({ dialog: d, seq }: { dialog: Dialog; seq?: number }) {
         <ol class="log" data-protected={d.info?.protected || undefined}>
           <MessageGroups dialog={d} rows={rows} activity={activity} unsent={unsent} fresh={view.fresh} />
           {view.atNow() && <Answers dialog={d} rows={rows} />}
-{view.atNow() && d.info?.type === 'CHANNEL' && d.info.username && <Lazy load={() => import('../sponsored/message.tsx')} what="SponsoredSlot" props={{ conversation }} quiet />}
+          {view.atNow() && d.info?.type === 'CHANNEL' && d.info.username && (
+            <Lazy load={() => import('../sponsored/message.tsx')} what="SponsoredSlot" props={{ conversation }} quiet />
+          )}
         </ol>
       </div>
       {/* biome-ignore lint/a11y/useKeyWithClickEvents: handles events that bubble from its buttons */}

@@ -79,9 +79,11 @@ function Subscription({ status }: { status: GetPremiumResponse }) {
     });
     busy.value = false;
   };
-  const subscribe = () => run(httpCall('Premium.Subscribe', {}, billingTimeout).then(({ url }) => location.assign(url!)));
+  const subscribe = () =>
+    run(httpCall('Premium.Subscribe', {}, billingTimeout).then(({ url }) => location.assign(url!)));
   const setRenewal = (renews: boolean) => run(httpCall('Premium.SetRenewal', { renews }, billingTimeout));
-  const cancel = () => confirm(strings.cancelQuestion, strings.cancelHint, strings.stopRenewing, () => void setRenewal(false));
+  const cancel = () =>
+    confirm(strings.cancelQuestion, strings.cancelHint, strings.stopRenewing, () => void setRenewal(false));
   return (
     <Rows>
       <li>

@@ -70,7 +70,13 @@ function Ad(props: Props) {
       </header>
       <b dir="auto">{ad.advertiser}</b>
       <p dir="auto">{ad.text}</p>
-      <a class="button" href={ad.url} target="_blank" rel="sponsored noopener noreferrer" onClick={() => void record(props, 'CLICK').catch(ignoreError)}>
+      <a
+        class="button"
+        href={ad.url}
+        target="_blank"
+        rel="sponsored noopener noreferrer"
+        onClick={() => void record(props, 'CLICK').catch(ignoreError)}
+      >
         <span class="cut">{hostOf(ad.url!)}</span>
       </a>
     </li>

@@ -39,7 +39,12 @@ export function ChannelTopicSettings({ conversation_id }: { conversation_id: num
           among={[['', strings.notSet], ...Object.entries(strings.topics)]}
           set={(next) => change({ topic: (next as ChannelTopicTopic) || undefined })}
         />
-        <Select name={strings.language} now={language} among={[['', strings.notSet], ...languages]} set={(next) => change({ language: next })} />
+        <Select
+          name={strings.language}
+          now={language}
+          among={[['', strings.notSet], ...languages]}
+          set={(next) => change({ language: next })}
+        />
       </Rows>
     </>
   );

@@ -336,7 +336,8 @@ export function markFailed(sent: OutboxItem, refused: ApiError) {
     drop(sent.id);
     if (sent.doubtful) warn(sent);
     else if (sent.method !== 'Files.Delete' || refused.code !== 'not_found') lastError.value = refused.message; // Deleting a missing file is not an error.
-    if (refused.code === 'too_large') import('../premium/prompts.tsx').then((m) => m.offerHigherLimit(refused)).catch(() => {});
+    if (refused.code === 'too_large')
+      import('../premium/prompts.tsx').then((m) => m.offerHigherLimit(refused)).catch(() => {});
   }
   answered.get(sent.id)?.(undefined, refused);
   answered.delete(sent.id);

@@ -58,7 +58,10 @@ export function MessageTranslation({ conversation, seq, content, chosen, audio }
         if (here && chosen) failed.value = no;
         else if (
           here &&
-          (no.passing || no.reason === 'premium_required' || (no.code === 'denied' && !(await agreed())) || (no.code === 'too_large' && !isLong(content)))
+          (no.passing ||
+            no.reason === 'premium_required' ||
+            (no.code === 'denied' && !(await agreed())) ||
+            (no.code === 'too_large' && !isLong(content)))
         )
           stopped.value = errorMessage(no);
       }
