@@ -36,6 +36,7 @@ import (
 	"kith/internal/monitor"
 	"kith/internal/outbound"
 	"kith/internal/service/assistants"
+	"kith/internal/service/botapi"
 	"kith/internal/service/console"
 	"kith/internal/service/diagnostics"
 	"kith/internal/service/files"
@@ -93,6 +94,7 @@ type Node struct {
 	Socket       *socket.Server
 	HTTP         *httpapi.Server
 	SignIn       *signin.Service
+	Bots         *botapi.Service
 	translations *translate.Service
 	diagnostics  *diagnostics.Service
 	sponsored    *sponsored.Service
@@ -206,7 +208,7 @@ func (n *Node) openHost(clockRight bool) error {
 		return err
 	}
 	return n.Host.Open(host.Config{
-		Registry: registry, Listener: hub, Resolver: n.Erasures, Online: hub.Online, Rooms: hub, Log: n.Log, Tenants: tenants,
+		Registry: registry, Listener: eventListener{hub, n}, Resolver: n.Erasures, Online: hub.Online, Rooms: hub, Log: n.Log, Tenants: tenants,
 		Served: n.Tenants, TenantSettings: settings, Consumers: n.consumers(), Index: n.indexStore(),
 		Clock: n.Config.Clock, TrustClock: clockRight, ClockSpeed: n.Config.ClockSpeed,
 		MaxUnreleasedBytes: config.UnreleasedBytes(config.MemoryOf(os.DirFS("/"))),
