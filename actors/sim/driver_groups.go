@@ -101,6 +101,8 @@ func (d *driver) planChannel() {
 	d.planned = append(d.planned, create)
 	d.pause()
 	d.planOwn(who, &pb.ChangeChannelRequest{ConversationId: create.To.ID, Signatures: &signed})
+	d.planOwn(who, &pb.SetChannelTopicRequest{ConversationId: create.To.ID, Topic: pb.ChannelTopic_NEWS})
+	d.planOwn(who, &pb.GetChannelTopicRequest{ConversationId: create.To.ID})
 	d.planOwn(who, &pb.InviteAllRequest{ConversationId: create.To.ID, Via: via})
 }
 
@@ -113,7 +115,6 @@ func (d *driver) planAdminActions() {
 		}
 		if t.channel {
 			d.plan(user, "Channels.Change", &pb.ChangeChannelRequest{ConversationId: t.ref.ID, Signatures: &signed})
-			d.plan(user, "Sponsored.SetTopic", &pb.SetChannelTopicRequest{ConversationId: t.ref.ID, Topic: pb.ChannelTopic_NEWS})
 		}
 		via := slices.IndexFunc(all, func(other *conversationModel) bool {
 			return other != t && other.ref.Tenant == t.ref.Tenant && other.isMember(user)

@@ -366,7 +366,7 @@ func TestDecode_SupportsEveryField(t *testing.T) {
 			f := v.Type().Field(i)
 			tag := f.Tag.Get("toml")
 			switch {
-			case tag == "-", f.Type == reflect.TypeFor[policy.Policy](): // Its keys are no fields.
+			case tag == "-", f.Type == reflect.TypeFor[policy.Policy](), f.Type == reflect.TypeFor[policy.PremiumLimits](): // Their keys are not fields.
 			case tag == "":
 				t.Errorf("%s.%s has no key", v.Type(), f.Name)
 			case isSection(f.Type):

@@ -1,11 +1,22 @@
 // The pages that list and show ad campaigns.
 
 import { useSignal } from '@preact/signals';
-import type { CampaignItem, CampaignStatsResponse, ListCampaignsResponse } from '../api/types.gen.ts';
 import { en } from '../sponsored/i18n/en.ts';
 import { tenant, useQuery } from './api.ts';
 import { AudienceDialog, CampaignDialog } from './campaign-dialogs.tsx';
 import { Card, confirmation, Page, PropertyList, runAction, Table } from './components.tsx';
+
+// These types mirror actors/feature/sponsored/campaigns.proto.
+interface CampaignItem {
+  id: number;
+  status: string;
+  campaign: {
+    advertiser: string; text: string; url: string; starts_at?: number; ends_at: number; topics?: string[]; language?: string;
+    locations?: string[]; excluded_locations?: string[]; by_interest?: boolean; audience_only?: boolean;
+  };
+}
+interface ListCampaignsResponse { items?: CampaignItem[]; min_subscribers?: number; targeting?: boolean }
+interface CampaignStatsResponse { days?: { date: string; counts?: { views?: number; clicks?: number; reports?: number } }[]; min_count: number }
 
 const statuses: Record<string, string> = {
   RUNNING: 'Running',
@@ -17,7 +28,7 @@ const statuses: Record<string, string> = {
 };
 
 const Status = ({ status }: CampaignItem) => (
-  <span class={status === 'RUNNING' ? 'chip good' : 'chip'}>{statuses[status!]}</span>
+  <span class={status === 'RUNNING' ? 'chip good' : 'chip'}>{statuses[status]}</span>
 );
 const formatDay = (at: number) => new Date(at).toISOString().slice(0, 10);
 const useCampaigns = () => useQuery<ListCampaignsResponse>('campaigns', { tenant: tenant.value });
@@ -53,10 +64,10 @@ export function Campaigns() {
               rows={items}
               none={['megaphone', 'No campaigns yet.']}
               columns={[
-                ['Advertiser', (item) => <a href={`#/campaigns/${item.id}`}>{item.campaign!.advertiser}</a>],
+                ['Advertiser', (item) => <a href={`#/campaigns/${item.id}`}>{item.campaign.advertiser}</a>],
                 ['Status', (item) => <Status {...item} />],
-                ['Text', (item) => item.campaign!.text, 'long'],
-                ['Last day', (item) => formatDay(item.campaign!.ends_at! - 1), 'num'],
+                ['Text', (item) => item.campaign.text, 'long'],
+                ['Last day', (item) => formatDay(item.campaign.ends_at - 1), 'num'],
               ]}
             />
           </Card>
@@ -73,7 +84,7 @@ export function Campaign({ id }: { id: string }) {
   const item = list.answer?.items?.find((one) => one.id === Number(id));
   const formatCount = (n?: number) => n?.toLocaleString('en-US') ?? `Under ${stats.answer?.min_count}`;
   return (
-    <Page title={item?.campaign?.advertiser ?? 'Campaign'} says={item?.campaign?.text} asked={stats}>
+    <Page title={item?.campaign.advertiser ?? 'Campaign'} says={item?.campaign.text} asked={stats}>
       {({ days = [] }) => (
         <>
           {item && <Details item={item} />}
@@ -98,14 +109,14 @@ export function Campaign({ id }: { id: string }) {
 }
 
 function Details({ item }: { item: CampaignItem }) {
-  const c = item.campaign!;
+  const c = item.campaign;
   return (
     <PropertyList
       all={{
         Status: <Status {...item} />,
         Link: c.url,
         ...(c.starts_at && { 'First day': formatDay(c.starts_at) }),
-        'Last day': formatDay(c.ends_at! - 1),
+        'Last day': formatDay(c.ends_at - 1),
         [c.by_interest ? 'Topics and interests' : 'Topics']:
           c.topics?.map((topic) => en.topics[topic]).join(', ') ?? 'Any',
         Language: c.language ?? 'Any',
@@ -140,7 +151,7 @@ function Actions({ item, reload }: { item: CampaignItem; reload: () => void }) {
           {paused ? 'Resume' : 'Pause'}
         </button>
       )}
-      {item.campaign!.audience_only && (
+      {item.campaign.audience_only && (
         <button class="button" onClick={showDialog(true)}>
           Upload audience
         </button>
@@ -148,7 +159,7 @@ function Actions({ item, reload }: { item: CampaignItem; reload: () => void }) {
       <button class="button bad" onClick={confirmDelete}>
         Delete
       </button>
-      {uploading.value && <AudienceDialog id={item.id!} close={showDialog(false)} />}
+      {uploading.value && <AudienceDialog id={item.id} close={showDialog(false)} />}
     </div>
   );
 }

@@ -202,7 +202,7 @@ function SendSheet({ dialog: d, asDocuments }: { dialog: Dialog; asDocuments: bo
             onKeyDown={keys}
           />
         </label>
-        {!isEncrypted(dialog.conversation_id) && offered.value.some(({ file }) => file.size > largest.value) && (
+        {!isEncrypted(d.conversation_id) && offered.value.some(({ file }) => file.size > largest.value) && (
           <Lazy
             load={() => import('../premium/prompts.tsx')}
             what="PremiumHint"

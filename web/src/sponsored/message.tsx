@@ -6,7 +6,7 @@ import { httpCall } from '../api/http.ts';
 import { connected } from '../api/socket.ts';
 import type { RecordSponsoredRequestAction, SponsoredMessage } from '../api/types.gen.ts';
 import { t } from '../i18n/index.ts';
-import { hostOf } from '../messages/links.ts';
+import { hostOf } from '../messages/spans.ts';
 import { premium } from '../premium/state.ts';
 import { toSettings } from '../route.ts';
 import { lastError } from '../store/outbox.ts';
