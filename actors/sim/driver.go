@@ -76,7 +76,7 @@ func (d *driver) next() *entity.Call {
 		{300, d.planServiceMessage}, {50, d.planQuestion}, {300, d.planAppeal}, {1, d.planAnswer}, {60, d.planModelRead},
 		{200, d.planEncryptedGroup}, {200, d.planMailbox}, {300, d.planChannel},
 		{300, d.planSupportCase}, {600, d.planAgeCase}, {600, d.planSpam}, {60, d.planSpamDecision},
-		{500, d.planBotChat},
+		{500, d.planBotChat}, {600, d.planInlineQuery},
 	} {
 		if len(d.planned) == 0 && d.oneIn(scenario.once) {
 			scenario.plan()
@@ -260,6 +260,7 @@ func (d *driver) fill(m protoreflect.Message, depth int) {
 		case fd.Message() == contentDescriptor:
 			m.Set(fd, protoValue(d.content()))
 		case fd.Name() == "readers" && (d.conv == nil || !d.conv.hasPosts()) && !d.oneIn(8):
+		case fd.Name() == "via": // A random signature is never valid.
 		case depth < maxDepth && (fd.Name() == "filter" || d.oneIn(4)):
 			d.fill(m.Mutable(fd).Message(), depth+1)
 		}

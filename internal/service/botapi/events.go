@@ -14,6 +14,10 @@ func (s *Service) Published(e *entity.Event) {
 		} else {
 			s.polls.wake(e.Ref)
 		}
+	case *pb.InlineQueryStarted:
+		s.inline.add(e.Ref, body)
+	case *pb.InlineQueryAnswered:
+		s.inline.deliver(body)
 	case *pb.BotPollStarted:
 		s.polls.started(e.Ref, body.PollId)
 	case *pb.BotWebhookChanged, *pb.AccountErased:

@@ -5,7 +5,7 @@ import { useEffect, useLayoutEffect, useMemo, useRef } from 'preact/hooks';
 import { connected } from '../api/socket.ts';
 import { throttled } from '../api/throttle.ts';
 import type { Content } from '../api/types.gen.ts';
-import type { Dialog } from '../store/dialog.ts';
+import { isBot, type Dialog } from '../store/dialog.ts';
 import { messagesOf, type Log } from '../store/log.ts';
 import type { OutboxItem } from '../store/outbox.ts';
 import { pendingMessages } from '../store/pending-messages.ts';
@@ -15,8 +15,8 @@ import { Answers } from '../assistant/entry.tsx';
 import { refOf } from '../files/content.ts';
 import { useActivity } from '../groups/activity.ts';
 import { moveFocusSideways } from '../ui/keyboard.ts';
-import { Lazy } from '../ui/lazy.tsx';
 import { Icon } from '../ui/icons.tsx';
+import { Lazy } from '../ui/lazy.tsx';
 import { modalCount } from '../ui/sheet.tsx';
 import { route } from '../route.ts';
 import { formatNumber, t } from '../i18n/index.ts';
@@ -75,6 +75,9 @@ export function History({ dialog: d, seq }: { dialog: Dialog; seq?: number }) {
           {view.atNow() && <Answers dialog={d} rows={rows} />}
           {view.atNow() && d.info?.type === 'CHANNEL' && d.info.username && (
             <Lazy load={() => import('../sponsored/message.tsx')} what="SponsoredSlot" props={{ conversation }} quiet />
+          )}
+          {view.atNow() && isBot(d.peer) && (
+            <Lazy load={() => import('../bots/draft.tsx')} what="BotDraft" props={{ dialog: d, rows }} quiet />
           )}
         </ol>
       </div>
