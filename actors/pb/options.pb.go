@@ -574,7 +574,7 @@ type Op struct {
 	// The method may take 12 sequential round trips between stores instead of 6. It is meant for feeds and
 	// searches, which merge the pages of many entities.
 	ExtraRoundTrips bool `protobuf:"varint,22,opt,name=extra_round_trips,json=extraRoundTrips,proto3" json:"extra_round_trips,omitempty"`
-	// The target is a CONVERSATION whose number is derived from the caller's user ID and the service's name,
+	// The target is a CONVERSATION or NAME whose number is derived from the caller's user ID and the service's name,
 	// so each user has one per service. It may not exist yet, or may be left over from an erased account
 	// with the same ID.
 	PerUser       bool       `protobuf:"varint,23,opt,name=per_user,json=perUser,proto3" json:"per_user,omitempty"`

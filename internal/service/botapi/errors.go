@@ -117,6 +117,9 @@ var errorsByReason = map[string]*apiError{
 	"join_request_not_found":    badRequest("HIDE_REQUESTER_MISSING"),
 
 	// Payments.
+	"payment_provider_invalid": badRequest("PAYMENT_PROVIDER_INVALID"),
+	"invalid_currency":         badRequest("CURRENCY_INVALID"),
+	"invalid_total_amount":     errInvalidTotal,
 }
 
 // Errors that users can receive.

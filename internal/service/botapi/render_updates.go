@@ -34,6 +34,9 @@ var updateRenderers = map[pb.BotUpdate_Kind]updateRenderer{
 	pb.BotUpdate_INLINE_QUERY: renderInlineQuery,
 
 	// Payments.
+	pb.BotUpdate_SHIPPING_QUERY:     renderOrderUpdate,
+	pb.BotUpdate_PRE_CHECKOUT_QUERY: renderOrderUpdate,
+	pb.BotUpdate_SUCCESSFUL_PAYMENT: renderOrderUpdate,
 }
 
 // renderUpdates renders queued updates with one read. The result has an element for each, which is nil if
