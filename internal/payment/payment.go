@@ -26,8 +26,6 @@ type Provider interface {
 
 	// Subscription returns the current state of a subscription.
 	Subscription(ctx context.Context, id string) (*Subscription, error)
-	// Subscriptions returns a customer's subscriptions that have not been canceled.
-	Subscriptions(ctx context.Context, customer string) ([]*Subscription, error)
 	// SetRenewal sets whether a subscription renews at the end of its period.
 	SetRenewal(ctx context.Context, subscriptionID string, renews bool) (*Subscription, error)
 

@@ -136,17 +136,6 @@ func (p stripeProvider) Subscription(ctx context.Context, id string) (*Subscript
 	return subscriptionOf(s), nil
 }
 
-// Subscriptions implements Provider.
-func (p stripeProvider) Subscriptions(ctx context.Context, customer string) (all []*Subscription, _ error) {
-	for s, err := range p.client.V1Subscriptions.List(ctx, &stripe.SubscriptionListParams{Customer: &customer}).All(ctx) {
-		if err != nil {
-			return nil, wrapError("list subscriptions", err)
-		}
-		all = append(all, subscriptionOf(s))
-	}
-	return all, nil
-}
-
 // SetRenewal implements Provider.
 func (p stripeProvider) SetRenewal(ctx context.Context, id string, renews bool) (*Subscription, error) {
 	s, err := p.client.V1Subscriptions.Update(ctx, id, &stripe.SubscriptionUpdateParams{CancelAtPeriodEnd: new(!renews)})

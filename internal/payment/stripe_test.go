@@ -99,11 +99,12 @@ func testSubscription(t *testing.T, p payment.Provider) {
 	page, err := p.CreateCheckout(t.Context(), req)
 	must(t, err)
 	must(t, fake.Pay(page.URL))
-	all, err := p.Subscriptions(t.Context(), customer)
-	if err != nil || len(all) != 1 || !all[0].Active || !all[0].Renews {
-		t.Fatalf("Subscriptions = %v, %v; want one that renews", all, err)
+	paid, err := p.Checkout(t.Context(), page.ID)
+	must(t, err)
+	if s, err := p.Subscription(t.Context(), paid.Subscription); err != nil || !s.Active || !s.Renews {
+		t.Fatalf("Subscription = %+v, %v; want one that renews", s, err)
 	}
-	if s, err := p.SetRenewal(t.Context(), all[0].ID, false); err != nil || !s.Active || s.Renews {
+	if s, err := p.SetRenewal(t.Context(), paid.Subscription, false); err != nil || !s.Active || s.Renews {
 		t.Errorf("SetRenewal = %+v, %v; want an active subscription that does not renew", s, err)
 	}
 	for range 2 {

@@ -38,7 +38,6 @@ func (s *Server) mountAPI() {
 		"POST /v1/checkout/sessions/{id}/expire": s.withSession("cs_", s.expireSession),
 		"POST /v1/payment_intents/{id}/capture":  s.withSession("pi_", settlePayment),
 		"POST /v1/payment_intents/{id}/cancel":   s.withSession("pi_", settlePayment),
-		"GET /v1/subscriptions":                  s.listSubscriptions,
 		"GET /v1/subscriptions/{id}":             s.withSession("sub_", getSubscription),
 		"POST /v1/subscriptions/{id}":            s.withSession("sub_", s.updateSubscription),
 		"POST /v1/customers":                     s.createCustomer,
@@ -166,16 +165,6 @@ func settlePayment(r *http.Request, c *session) reply {
 		c.paymentStatus, c.charges = "succeeded", 1
 	}
 	return ok(c.paymentJSON())
-}
-
-func (s *Server) listSubscriptions(r *http.Request) reply {
-	data := []object{}
-	for _, c := range s.sessions {
-		if c.isSubscribed() && c.account == accountOf(r) && c.customer == r.Form.Get("customer") {
-			data = append(data, c.subscriptionJSON())
-		}
-	}
-	return ok(object{"object": "list", "data": data})
 }
 
 func getSubscription(_ *http.Request, c *session) reply { return ok(c.subscriptionJSON()) }

@@ -306,6 +306,33 @@ export interface Methods {
    * token; use Devices.SignOut for that.
    */
   'Users.Token': [UserTokenRequest, UserTokenResponse];
+  /**
+   * Create sends a poll or quiz as a new message. The caller needs the SEND and SEND_POLLS rights. An
+   * anonymous poll in a direct conversation fails with `anonymous_poll_in_direct_chat`.
+   */
+  'Polls.Create': [CreatePollRequest, CreatePollResponse];
+  /**
+   * Vote casts, changes or retracts the caller's vote, and emits PollVoted. Any member can vote unless the
+   * REACT right is denied to them. It fails with `poll_closed` after the poll closes, and with
+   * `quiz_already_answered` if it would change a quiz answer.
+   */
+  'Polls.Vote': [PollVoteRequest, PollVoteResponse];
+  /**
+   * Close ends voting in a poll and emits PollClosed. The caller must be the poll's author or have the
+   * DELETE_MESSAGES right. Closing a poll again has no effect.
+   */
+  'Polls.Close': [ClosePollRequest, ClosePollResponse];
+  /**
+   * List returns up to 16 polls with their results and the caller's votes. Non-members receive only polls
+   * that are public posts.
+   */
+  'Polls.List': [ListPollsRequest, ListPollsResponse];
+  /**
+   * Voters returns a page of a poll's voters and their choices. The caller must be a member. In a tribe,
+   * it omits users who are hidden from the caller by a block. It fails with `poll_anonymous` for an
+   * anonymous poll, and with `subscribers_hidden` for a channel's subscribers.
+   */
+  'Polls.Voters': [PollVotersRequest, PollVotersResponse];
   /** List returns the caller's bots, and whether the server has bots turned on. */
   'Bots.List': [ListBotsRequest, ListBotsResponse];
   /** Get returns a bot's public settings. It fails with `bot_not_found` if the bot is deleted or suspended. */
@@ -1118,6 +1145,30 @@ export interface Methods {
    * new guardian.
    */
   'Guardians.Withdraw': [WithdrawGuardianRequest, WithdrawGuardianResponse];
+  /**
+   * Allow records the caller's consent to send queries to a bot. First warn the user that the bot receives
+   * what they type. A user can allow 100 bots; beyond that, the oldest consent is revoked.
+   */
+  'Inline.Allow': [AllowInlineBotRequest, AllowInlineBotResponse];
+  /** Revoke withdraws the caller's consent for a bot, and deletes the bot's rating. */
+  'Inline.Revoke': [RevokeInlineBotRequest, RevokeInlineBotResponse];
+  /** List returns the bots that the caller has allowed, and the ones to suggest when a message starts with "@". */
+  'Inline.List': [ListInlineBotsRequest, ListInlineBotsResponse];
+  /**
+   * Query sends a query to a bot, and returns its results. The bot learns the caller's name and username and
+   * the type of the chat, but not which chat it is.
+   *
+   * It fails with `inline_bot_not_allowed` without consent. It fails with `inline_query_unanswered` after 10
+   * seconds, or when the caller's next query replaces it.
+   */
+  'Inline.Query': [InlineQueryRequest, InlineQueryResponse];
+  /** Thumbnail returns a result's thumbnail. The server fetches it, so the bot never sees the user's IP address. */
+  'Inline.Thumbnail': [InlineThumbnailRequest, InlineThumbnailResponse];
+  /**
+   * Prepare returns the message for a result. Pass its fields unchanged to Messages.Send within an hour. If
+   * the result has a file, Prepare stores a copy as one of the caller's files.
+   */
+  'Inline.Prepare': [PrepareInlineResultRequest, InlineMessage];
   /** Status returns the caller's identity and addresses, and whether the tenant offers encryption. */
   'Keys.Status': [KeyStatusRequest, KeyStatusResponse];
   /**
@@ -1304,6 +1355,32 @@ export interface Methods {
   'Pages.Followers': [ListFollowersRequest, ListFollowersResponse];
   /** Followed lists the users that a user follows. The privacy rules of Followers apply. */
   'Pages.Followed': [ListFollowedRequest, ListFollowedResponse];
+  /** Form returns an invoice with its payment provider and the caller's saved details. */
+  'Payments.Form': [PaymentFormRequest, PaymentFormResponse];
+  /**
+   * Begin creates an order, and cancels the caller's unpaid order for the same invoice. If a payment for the
+   * invoice is already in progress, it returns that order instead. For a flexible invoice, it sends the
+   * address to the bot, which has 10 seconds to offer shipping options.
+   */
+  'Payments.Begin': [BeginPaymentRequest, BeginPaymentResponse];
+  /**
+   * Checkout returns the provider's page for an order that is READY. The page is valid for 30 minutes, and
+   * a retry returns the same page.
+   */
+  'Payments.Checkout': [PaymentCheckoutRequest, PaymentCheckoutResponse];
+  /** GetOrder returns one of the caller's orders. An order is deleted 24 hours after it ends. */
+  'Payments.GetOrder': [GetPaymentOrderRequest, GetPaymentOrderResponse];
+  /** Saved returns the caller's saved details, and the providers that may store their cards. */
+  'Payments.Saved': [SavedPaymentDataRequest, SavedPaymentDataResponse];
+  /**
+   * Forget deletes the caller's saved details, cancels their unpaid orders, and asks each provider to delete
+   * their cards. Saved shows the progress.
+   */
+  'Payments.Forget': [ForgetPaymentDataRequest, ForgetPaymentDataResponse];
+  /** SetProvider connects the caller's bot to a Stripe account. An empty key disconnects it. */
+  'Payments.SetProvider': [SetPaymentProviderRequest, PaymentProviderInfo];
+  /** GetProvider returns the payment settings of the caller's bot, without its secrets. */
+  'Payments.GetProvider': [GetPaymentProviderRequest, PaymentProviderInfo];
   /**
    * Pin pins a message and emits Pinned. The caller needs the PIN right, which both users of a direct
    * conversation have. Pinning a message again has no effect. It fails with `too_many_pins` beyond
@@ -1346,33 +1423,6 @@ export interface Methods {
    * `places_adults_only` if the caller cannot use the map.
    */
   'Places.Own': [OwnPlacesRequest, OwnPlacesResponse];
-  /**
-   * Create sends a poll or quiz as a new message. The caller needs the SEND and SEND_POLLS rights. An
-   * anonymous poll in a direct conversation fails with `anonymous_poll_in_direct_chat`.
-   */
-  'Polls.Create': [CreatePollRequest, CreatePollResponse];
-  /**
-   * Vote casts, changes or retracts the caller's vote, and emits PollVoted. Any member can vote unless the
-   * REACT right is denied to them. It fails with `poll_closed` after the poll closes, and with
-   * `quiz_already_answered` if it would change a quiz answer.
-   */
-  'Polls.Vote': [PollVoteRequest, PollVoteResponse];
-  /**
-   * Close ends voting in a poll and emits PollClosed. The caller must be the poll's author or have the
-   * DELETE_MESSAGES right. Closing a poll again has no effect.
-   */
-  'Polls.Close': [ClosePollRequest, ClosePollResponse];
-  /**
-   * List returns up to 16 polls with their results and the caller's votes. Non-members receive only polls
-   * that are public posts.
-   */
-  'Polls.List': [ListPollsRequest, ListPollsResponse];
-  /**
-   * Voters returns a page of a poll's voters and their choices. The caller must be a member. In a tribe,
-   * it omits users who are hidden from the caller by a block. It fails with `poll_anonymous` for an
-   * anonymous poll, and with `subscribers_hidden` for a channel's subscribers.
-   */
-  'Polls.Voters': [PollVotersRequest, PollVotersResponse];
   /** List returns the posts in a tribe or on a page that the caller can read, newest first. */
   'Posts.List': [ListPostsRequest, ListPostsResponse];
   /**
@@ -1711,8 +1761,8 @@ export interface Methods {
    */
   'Search.Frequent': [FrequentRequest, FrequentResponse];
   /**
-   * SetFrequent turns the caller's list of frequent chats on or off. After it is turned back on, only new
-   * messages count.
+   * SetFrequent turns the caller's lists of frequent chats and inline bots on or off. After they are turned
+   * back on, only new messages count.
    */
   'Search.SetFrequent': [SetFrequentRequest, SetFrequentResponse];
   /**
@@ -2051,6 +2101,8 @@ export type Query =
   | 'ServiceMessages.SecurityNotices'
   | 'DataRights.GetRestriction'
   | 'Users.Get'
+  | 'Polls.List'
+  | 'Polls.Voters'
   | 'Bots.List'
   | 'Bots.Get'
   | 'Bots.Menu'
@@ -2109,6 +2161,7 @@ export type Query =
   | 'Groups.AdminLog'
   | 'Guardians.Show'
   | 'Guardians.List'
+  | 'Inline.List'
   | 'Keys.Status'
   | 'Keys.Get'
   | 'Mailbox.Read'
@@ -2124,12 +2177,14 @@ export type Query =
   | 'Pages.Requests'
   | 'Pages.Followers'
   | 'Pages.Followed'
+  | 'Payments.Form'
+  | 'Payments.GetOrder'
+  | 'Payments.Saved'
+  | 'Payments.GetProvider'
   | 'Pins.List'
   | 'Places.Get'
   | 'Places.Around'
   | 'Places.Own'
-  | 'Polls.List'
-  | 'Polls.Voters'
   | 'Posts.List'
   | 'Posts.OfPerson'
   | 'Posts.Get'
@@ -2211,9 +2266,16 @@ export interface Events {
   ProcessingRestrictionChanged: ProcessingRestrictionChanged;
   CaseQueued: CaseQueued;
   CaseDeadlineAlert: CaseDeadlineAlert;
+  BotDraftChanged: BotDraftChanged;
+  PollVoted: PollVoted;
+  PollClosed: PollClosed;
   OwnBotsChanged: OwnBotsChanged;
   CallbackAnswered: CallbackAnswered;
   BotChanged: BotChanged;
+  BotUpdatesPending: BotUpdatesPending;
+  BotPollStarted: BotPollStarted;
+  BotWebhookChanged: BotWebhookChanged;
+  BotPaymentUpdateConfirmed: BotPaymentUpdateConfirmed;
   FavouritesChanged: FavouritesChanged;
   CaseUpdated: CaseUpdated;
   ChannelCreated: ChannelCreated;
@@ -2270,6 +2332,8 @@ export interface Events {
   InvitationEnded: InvitationEnded;
   GuardianChanged: GuardianChanged;
   WardsChanged: WardsChanged;
+  InlineQueryStarted: InlineQueryStarted;
+  InlineQueryAnswered: InlineQueryAnswered;
   KeysChanged: KeysChanged;
   MailboxChanged: MailboxChanged;
   LiveMoved: LiveMoved;
@@ -2282,11 +2346,10 @@ export interface Events {
   NearbyFiltersChanged: NearbyFiltersChanged;
   PageOpened: PageOpened;
   FollowersChanged: FollowersChanged;
+  PaymentJobDue: PaymentJobDue;
   Pinned: Pinned;
   Unpinned: Unpinned;
   PlaceChanged: PlaceChanged;
-  PollVoted: PollVoted;
-  PollClosed: PollClosed;
   PostChanged: PostChanged;
   PremiumChanged: PremiumChanged;
   PremiumRefreshDue: PremiumRefreshDue;
@@ -2333,7 +2396,12 @@ export interface Events {
 export type Signal =
   | 'AccessChanged'
   | 'AnswerChunk'
+  | 'BotDraftChanged'
   | 'CallbackAnswered'
+  | 'BotUpdatesPending'
+  | 'BotPollStarted'
+  | 'BotWebhookChanged'
+  | 'BotPaymentUpdateConfirmed'
   | 'Commented'
   | 'ReadMoved'
   | 'DeliveredMoved'
@@ -2342,6 +2410,8 @@ export type Signal =
   | 'RosterChanged'
   | 'OwnRightsChanged'
   | 'JoinRequestsChanged'
+  | 'InlineQueryStarted'
+  | 'InlineQueryAnswered'
   | 'MailboxChanged'
   | 'LiveMoved'
   | 'CameNear'
@@ -2705,10 +2775,26 @@ export interface SendRequest {
    * turned off, the call fails with `auto_delete_timer_changed`. Zero skips the check.
    */
   auto_delete_seconds?: number;
+  /** Lets a bot send the files of another user. Ignored for other callers. */
+  file_source?: FileSource;
   /** Notify the recipients without a sound. */
   silent?: boolean;
   /** Only bots can set it. */
   markup?: ReplyMarkup;
+  /** For an inline bot's result, the value from Inline.Prepare. */
+  via?: ViaBot;
+}
+
+/**
+ * ViaBot proves that an inline bot has offered a message to its sender. If it or the content is modified, sending
+ * fails with `inline_result_expired`.
+ */
+export interface ViaBot {
+  bot_id?: string;
+  markup?: ReplyMarkup;
+  /** Unix milliseconds. */
+  expires_at?: number;
+  signature?: string;
 }
 
 export type ReadersKind =
@@ -2735,6 +2821,15 @@ export interface Readers {
   kind?: ReadersKind;
   /** Up to 100 members. Required for CHOSEN, and empty otherwise. */
   user_ids?: string[];
+}
+
+/**
+ * A FileSource is the message from which a bot takes another user's files. The rules of Forward apply, so
+ * the new message is deleted with its source.
+ */
+export interface FileSource {
+  conversation_id?: number;
+  seq?: number;
 }
 
 export interface SendResponse {
@@ -2768,6 +2863,8 @@ export interface ForwardRequest {
   to_conversation_id: number;
   /** As in SendRequest. */
   auto_delete_seconds?: number;
+  /** As in SendRequest. */
+  silent?: boolean;
 }
 
 export interface ForwardResponse {
@@ -2903,7 +3000,7 @@ export interface HistoryResponse {
  * unchanged.
  */
 export interface Content {
-  // At most one of the next 15 fields is set.
+  // At most one of the next 17 fields is set.
   text?: Text;
   image?: Image;
   voice?: Voice;
@@ -2919,6 +3016,53 @@ export interface Content {
   post?: Post;
   shared_post?: SharedPost;
   encrypted?: Encrypted;
+  invoice?: Invoice;
+  payment_receipt?: PaymentReceipt;
+}
+
+/** An Invoice offers a product. Only bots can send it, and it cannot be edited or forwarded. See Payments. */
+export interface Invoice {
+  /** The seller. */
+  bot_id?: string;
+  /** 1 to 32 characters. */
+  title?: string;
+  /** 1 to 255 characters. */
+  description?: string;
+  photo?: Image;
+  /** An ISO 4217 code, such as "USD". */
+  currency?: string;
+  prices?: LabeledPrice[];
+  /** Whether the seller's provider is in test mode, so that no money moves. */
+  test?: boolean;
+  need_name?: boolean;
+  need_phone_number?: boolean;
+  need_email?: boolean;
+  need_shipping_address?: boolean;
+  /** Whether the bot offers shipping options for the buyer's address. */
+  flexible?: boolean;
+  send_email_to_provider?: boolean;
+  start_parameter?: string;
+  /** The bot's own reference, encrypted. */
+  sealed_payload?: string;
+}
+
+/** A LabeledPrice is a part of a total. */
+export interface LabeledPrice {
+  label?: string;
+  /** In the currency's minor units, such as cents. A discount is negative. */
+  amount?: number;
+}
+
+/**
+ * A PaymentReceipt confirms a payment in the buyer's chat with the bot. Only the server can send it. It has
+ * no amount, because the server keeps no transaction history.
+ */
+export interface PaymentReceipt {
+  /** The invoice's title. */
+  title?: string;
+  /** The seller knows the payment by this ID. */
+  order_id?: string;
+  test?: boolean;
 }
 
 /** Encrypted is the only content of an end-to-end encrypted conversation. See the encryption guide. */
@@ -2984,6 +3128,10 @@ export interface Image {
   blur?: string;
   /** Makes the image view-once (see Files.Open). It cannot be forwarded, edited or scheduled. */
   once?: boolean;
+  /** The formatting of the caption. */
+  caption_entities?: TextEntity[];
+  /** Whether the image was sent as an animation, such as a GIF. */
+  animation?: boolean;
 }
 
 export interface Voice {
@@ -2991,6 +3139,9 @@ export interface Voice {
   duration_ms?: number;
   /** Up to 256 amplitude samples, each from 0 to 255. */
   waveform?: string;
+  caption?: string;
+  /** The formatting of the caption. */
+  caption_entities?: TextEntity[];
 }
 
 export interface Video {
@@ -3001,6 +3152,10 @@ export interface Video {
   caption?: string;
   /** The preview image. It must not have a caption. */
   poster?: Image;
+  /** The formatting of the caption. */
+  caption_entities?: TextEntity[];
+  /** Clients play the video like a GIF: automatically, muted and in a loop. */
+  animation?: boolean;
 }
 
 export interface AlbumItem {
@@ -3013,6 +3168,8 @@ export interface AlbumItem {
 export interface Album {
   items?: AlbumItem[];
   caption?: string;
+  /** The formatting of the caption. */
+  caption_entities?: TextEntity[];
 }
 
 /**
@@ -3039,6 +3196,19 @@ export interface File {
   media?: Media;
   name?: string;
   caption?: string;
+  /** The formatting of the caption. */
+  caption_entities?: TextEntity[];
+  /** Set if the file was sent as music. */
+  audio?: AudioTags;
+}
+
+/** AudioTags describes an audio file. The sender supplies the fields, and all are optional. */
+export interface AudioTags {
+  /** Up to 255 characters. */
+  title?: string;
+  /** Up to 255 characters. */
+  performer?: string;
+  duration_ms?: number;
 }
 
 /**
@@ -4882,6 +5052,170 @@ export interface UserTokenResponse {
   access_token?: string;
 }
 
+/**
+ * BotDraftChanged is sent to a user while a bot generates a message for their direct conversation. Show it
+ * for 30 seconds, or until the bot's next draft or message.
+ */
+export interface BotDraftChanged {
+  /** The whole text so far. If it is empty, show a placeholder such as "Thinking…". */
+  text?: Text;
+  /** The conversation's last seq. Ignore the draft if the bot has sent a later message. */
+  after_seq?: number;
+}
+
+export interface CreatePollRequest {
+  conversation_id: number;
+  request_id?: string;
+  /** Up to 300 characters. */
+  question?: string;
+  /** 1 to 12 options of up to 100 characters each. */
+  options?: string[];
+  /** Whether the voters are hidden from everyone. */
+  anonymous?: boolean;
+  /** Whether users can select several options. Not allowed in a quiz. */
+  multiple?: boolean;
+  /** Makes the poll a quiz, and specifies the correct answer. */
+  quiz?: PollQuiz;
+  /**
+   * The time until the poll closes automatically, up to 2,628,000 seconds (about a month). Zero keeps it
+   * open until Close is called.
+   */
+  seconds?: number;
+  /** As in SendRequest. */
+  readers?: Readers;
+  /** As in SendRequest. */
+  auto_delete_seconds?: number;
+  /** As in SendRequest. */
+  reply?: Reply;
+  /** As in SendRequest. */
+  silent?: boolean;
+  /** As in SendRequest. */
+  markup?: ReplyMarkup;
+}
+
+/**
+ * PollQuiz contains a quiz's correct option and an explanation. It is revealed to each user after they
+ * vote, and to everyone after the poll closes.
+ */
+export interface PollQuiz {
+  /** The 1-based number of the correct option. */
+  option?: number;
+  /** Up to 200 characters. */
+  explanation?: string;
+}
+
+export interface CreatePollResponse {
+  /** Seq of the message. */
+  seq?: number;
+  /** Unix milliseconds. */
+  at?: number;
+}
+
+/**
+ * PollVoteRequest contains all options that the caller votes for. It replaces their earlier
+ * vote; without options, it withdraws that vote. In a quiz, the first vote is final.
+ */
+export interface PollVoteRequest {
+  conversation_id: number;
+  request_id?: string;
+  /** Seq of the poll's message. */
+  seq?: number;
+  /** The 1-based numbers of the selected options. */
+  options?: number[];
+}
+
+/** PollVoteResponse contains the seq of the PollVoted event, or 0 if the vote was unchanged. */
+export interface PollVoteResponse {
+  seq?: number;
+}
+
+export interface ClosePollRequest {
+  conversation_id: number;
+  request_id?: string;
+  /** Seq of the poll's message. */
+  seq?: number;
+}
+
+export interface ClosePollResponse {
+  /** The seq of the PollClosed event, or 0 if the poll was already closed. */
+  seq?: number;
+}
+
+export interface ListPollsRequest {
+  conversation_id: number;
+  /** Seqs of up to 16 messages. */
+  seqs?: number[];
+}
+
+/**
+ * ListPollsResponse contains the requested polls that the caller may see. Messages that are
+ * not polls are left out.
+ */
+export interface ListPollsResponse {
+  polls?: PollItem[];
+}
+
+export interface PollItem {
+  /** Seq of the message that contains the question. */
+  seq?: number;
+  options?: string[];
+  anonymous?: boolean;
+  multiple?: boolean;
+  quiz?: boolean;
+  /** When the poll closes automatically, in Unix milliseconds, or 0 for never. */
+  closes_at?: number;
+  /** Numbers of the options that the caller voted for. */
+  mine?: number[];
+  /** Absent if the caller has left the conversation and the result has changed since. */
+  result?: PollResult;
+  /** A quiz's answer. Set once the caller has voted or the poll is closed. */
+  solution?: PollQuiz;
+}
+
+export interface PollResult {
+  /** Number of votes for each option, in the order of the options. */
+  votes?: number[];
+  /** The number of users who voted. */
+  voters?: number;
+  closed?: boolean;
+}
+
+export interface PollVotersRequest {
+  conversation_id: number;
+  /** Seq of the poll's message. */
+  seq?: number;
+  /** Return only voters for this 1-based option. Zero means all voters. */
+  option?: number;
+  cursor?: string;
+  limit?: number;
+}
+
+export interface PollVotersResponse {
+  voters?: PollVoter[];
+  /** The cursor for the next page. Empty on the last page. */
+  cursor?: string;
+}
+
+export interface PollVoter {
+  user_id?: string;
+  options?: number[];
+}
+
+/**
+ * PollVoted is sent to a conversation's members when a poll's result changes. It reveals neither the vote
+ * nor the voter; call List for the new result.
+ */
+export interface PollVoted {
+  /** Seq of the poll's message. */
+  seq?: number;
+}
+
+/** PollClosed is sent to a conversation's members when a poll is closed manually or by its timer. */
+export interface PollClosed {
+  /** Seq of the poll's message. */
+  seq?: number;
+}
+
 /** BotSettings contains the settings that a bot's owner chooses. All of them are public. */
 export interface BotSettings {
   name?: string;
@@ -5019,6 +5353,84 @@ export interface CallbackAnswered {
 
 /** BotChanged tells the servers that a bot's token or settings have changed. Clients never receive it. */
 export type BotChanged = Record<string, never>;
+
+/** BotUpdatesPending tells the servers that a bot has updates to deliver. Clients never receive it. */
+export interface BotUpdatesPending {
+  /** Whether the bot has a webhook. */
+  webhook?: boolean;
+}
+
+/** BotPollStarted tells the servers to end a bot's earlier getUpdates requests. Clients never receive it. */
+export interface BotPollStarted {
+  poll_id?: number;
+}
+
+/** BotWebhookChanged tells the servers that a bot has set or deleted its webhook. Clients never receive it. */
+export type BotWebhookChanged = Record<string, never>;
+
+/**
+ * BotPaymentUpdateConfirmed tells other features that a bot has confirmed a SUCCESSFUL_PAYMENT update.
+ * Clients never receive it.
+ */
+export interface BotPaymentUpdateConfirmed {
+  update?: BotUpdate;
+}
+
+export type BotUpdateKind =
+  | 'KIND_UNSPECIFIED'
+  | 'MESSAGE'
+  | 'EDITED_MESSAGE'
+  | 'CHANNEL_POST'
+  | 'EDITED_CHANNEL_POST'
+  /** Delivered as a message with `new_chat_members`. */
+  | 'MEMBERS_JOINED'
+  /** Delivered as a message with `left_chat_member`. */
+  | 'MEMBER_LEFT'
+  | 'CALLBACK_QUERY'
+  | 'MY_CHAT_MEMBER'
+  | 'CHAT_JOIN_REQUEST'
+  | 'POLL_ANSWER'
+  | 'INLINE_QUERY'
+  | 'SHIPPING_QUERY'
+  | 'PRE_CHECKOUT_QUERY'
+  /** Delivered as a message with `successful_payment`. */
+  | 'SUCCESSFUL_PAYMENT';
+
+/** A Status is the bot's membership in a chat. */
+export type BotUpdateStatus =
+  | 'LEFT'
+  | 'MEMBER'
+  | 'ADMINISTRATOR'
+  /** The bot is banned or blocked. */
+  | 'KICKED';
+
+/**
+ * A BotUpdate is an entry in a bot's queue. It holds only references, which are resolved at delivery, so
+ * the bot never receives anything that has been deleted in the meantime.
+ */
+export interface BotUpdate {
+  /** The update ID. Enqueue sets it. */
+  id?: number;
+  kind?: BotUpdateKind;
+  /** Unix milliseconds. Enqueue sets it. */
+  at?: number;
+  conversation_id?: number;
+  seq?: number;
+  /** The index of an album's item. Each item is a separate update. */
+  item?: number;
+  /** The number of the user who caused the update, or 0. Messages have their own author. */
+  user?: number;
+  /** The numbers of the users who joined or left. */
+  members?: number[];
+  query_id?: string;
+  callback_data?: string;
+  /** Replaces `seq` if the button is on a message that was sent via the bot. */
+  inline_message_id?: string;
+  /** The 1-based options of a vote. Empty if it was retracted. */
+  poll_options?: number[];
+  old_status?: BotUpdateStatus;
+  new_status?: BotUpdateStatus;
+}
 
 export interface SetFavouriteRequest {
   request_id?: string;
@@ -6274,6 +6686,8 @@ export interface DialogInfo {
   slow_mode_seconds?: number;
   /** Whether messages are end-to-end encrypted. */
   encrypted?: boolean;
+  /** The number of bots in a direct conversation or group. If there are any, call Bots.Menu. */
+  bots?: number;
 }
 
 /** DialogState is the state of a conversation for one member. */
@@ -8634,6 +9048,102 @@ export type GuardianChanged = Record<string, never>;
 /** WardsChanged is sent to a guardian's devices when one of their guardianships starts, changes or ends. */
 export type WardsChanged = Record<string, never>;
 
+export interface AllowInlineBotRequest {
+  request_id?: string;
+  bot_id?: string;
+}
+
+export type AllowInlineBotResponse = Record<string, never>;
+
+export interface RevokeInlineBotRequest {
+  request_id?: string;
+  bot_id?: string;
+}
+
+export type RevokeInlineBotResponse = Record<string, never>;
+
+export type ListInlineBotsRequest = Record<string, never>;
+
+export interface ListInlineBotsResponse {
+  /** Sorted by ID. */
+  allowed?: BotInfo[];
+  /**
+   * The IDs of the allowed bots whose results the caller sends most, best first. Search.SetFrequent turns
+   * this list off and deletes its data.
+   */
+  frequent_ids?: string[];
+}
+
+export interface InlineQueryRequest {
+  bot_id?: string;
+  /** The chat in which the user is typing. */
+  conversation_id?: number;
+  /** Up to 256 characters. It can be empty. */
+  query?: string;
+  /** The `next_offset` of the previous page. */
+  offset?: string;
+}
+
+export interface InlineQueryResponse {
+  /** Up to 50. */
+  results?: InlineResult[];
+  /** Empty on the last page. */
+  next_offset?: string;
+  /** If set, show a button with this text, which sends "/start " and `start_parameter` to the bot in a direct chat. */
+  button_text?: string;
+  start_parameter?: string;
+}
+
+/** An InlineResult is a message that a bot offers. Its tokens work only for the caller, and for an hour. */
+export interface InlineResult {
+  /** The type in the Telegram Bot API, such as "article", "photo" or "gif". */
+  type?: string;
+  /** Can be empty for an image. */
+  title?: string;
+  description?: string;
+  /** For Prepare. */
+  token?: string;
+  /** For Thumbnail. Empty if the result has no thumbnail. */
+  thumbnail_token?: string;
+}
+
+export interface InlineThumbnailRequest {
+  token?: string;
+}
+
+export interface InlineThumbnailResponse {
+  /** Up to 1 MiB. */
+  image?: string;
+  mime?: string;
+}
+
+export interface PrepareInlineResultRequest {
+  token?: string;
+}
+
+/** An InlineMessage contains the fields of a SendRequest that sends an inline result. */
+export interface InlineMessage {
+  content?: Content;
+  via?: ViaBot;
+}
+
+/** InlineQueryStarted carries a query to the node that delivers the bot's updates. Clients never receive it. */
+export interface InlineQueryStarted {
+  query_id?: string;
+  /** The bot's user number. */
+  bot?: number;
+  query?: string;
+  offset?: string;
+  /** As in the Telegram Bot API. */
+  chat_type?: string;
+}
+
+/** InlineQueryAnswered carries results to the node where the user is waiting. Clients never receive it. */
+export interface InlineQueryAnswered {
+  query_id?: string;
+  response?: InlineQueryResponse;
+}
+
 /** DeviceAddress identifies one key store of a user. */
 export interface DeviceAddress {
   user_id?: string;
@@ -9279,6 +9789,177 @@ export interface PendingFollower {
   at?: number;
 }
 
+/** OrderInfo contains the details that a buyer gives to a seller. Each has up to 128 characters. */
+export interface OrderInfo {
+  name?: string;
+  /** With the country code. */
+  phone_number?: string;
+  email?: string;
+  shipping_address?: ShippingAddress;
+}
+
+/** A ShippingAddress requires a country, a city and the first street line. */
+export interface ShippingAddress {
+  /** ISO 3166-1 alpha-2, such as "DE". */
+  country_code?: string;
+  state?: string;
+  city?: string;
+  street_line1?: string;
+  street_line2?: string;
+  post_code?: string;
+}
+
+/** A ShippingOption is a delivery method, whose prices are added to the invoice's. */
+export interface ShippingOption {
+  id?: string;
+  title?: string;
+  prices?: LabeledPrice[];
+}
+
+export type OrderState =
+  | 'STATE_UNSPECIFIED'
+  /** The bot is choosing shipping options. */
+  | 'AWAITING_SHIPPING'
+  /** The buyer can call Checkout. */
+  | 'READY'
+  /** The provider's page is open. */
+  | 'AWAITING_PAYMENT'
+  /** The amount is on hold, and the bot is checking the order. */
+  | 'AWAITING_APPROVAL'
+  | 'CAPTURING'
+  | 'CANCELING'
+  | 'PAID'
+  | 'FAILED';
+
+/** A Failure explains CANCELING and FAILED. The buyer is not charged, except possibly for RESULT_UNKNOWN. */
+export type OrderFailure =
+  | 'FAILURE_UNSPECIFIED'
+  /** The order expired or was replaced. */
+  | 'ABANDONED'
+  /** See `error_message`. */
+  | 'BOT_DECLINED'
+  | 'BOT_TIMEOUT'
+  /** The provider canceled the payment, or reported another amount. */
+  | 'PAYMENT_FAILED'
+  /** The provider was unreachable for a week, or reported an unexpected charge. */
+  | 'RESULT_UNKNOWN';
+
+/** An Order is one attempt to pay an invoice. */
+export interface Order {
+  order_id?: string;
+  state?: OrderState;
+  failure?: OrderFailure;
+  /** The bot's explanation. */
+  error_message?: string;
+  shipping_options?: ShippingOption[];
+  shipping_option_id?: string;
+  /** The provider's page, in AWAITING_PAYMENT. */
+  url?: string;
+}
+
+export interface PaymentFormRequest {
+  conversation_id?: number;
+  seq?: number;
+}
+
+export interface PaymentFormResponse {
+  invoice?: Invoice;
+  /** The provider's name. */
+  provider?: string;
+  saved_info?: OrderInfo;
+  /** The caller's latest order for this invoice that has not failed. */
+  last_order?: Order;
+}
+
+export interface BeginPaymentRequest {
+  conversation_id?: number;
+  seq?: number;
+  /** The details that the invoice needs. Only the seller receives them. Card numbers are rejected. */
+  order_info?: OrderInfo;
+  /** Save the details for later orders, and let the provider offer to save the card. */
+  save?: boolean;
+}
+
+export interface BeginPaymentResponse {
+  order?: Order;
+}
+
+export interface PaymentCheckoutRequest {
+  order_id?: string;
+  /** Required if the order has shipping options. */
+  shipping_option_id?: string;
+}
+
+export interface PaymentCheckoutResponse {
+  url?: string;
+}
+
+export interface GetPaymentOrderRequest {
+  order_id?: string;
+}
+
+export interface GetPaymentOrderResponse {
+  order?: Order;
+}
+
+export type SavedPaymentDataRequest = Record<string, never>;
+
+/** A Provider is one seller's account at a payment provider. */
+export interface SavedPaymentDataResponseProvider {
+  name?: string;
+  bot_id?: string;
+  status?: PaymentCustomerStatus;
+}
+
+export interface SavedPaymentDataResponse {
+  order_info?: OrderInfo;
+  /** The result of a deletion is listed for a week. */
+  providers?: SavedPaymentDataResponseProvider[];
+}
+
+export type ForgetPaymentDataRequest = Record<string, never>;
+
+export type ForgetPaymentDataResponse = Record<string, never>;
+
+export interface SetPaymentProviderRequest {
+  bot_id: string;
+  /** A restricted or secret API key. */
+  key?: string;
+  /** The signing secret of the webhook endpoint. Without it, payments are detected only by polling. */
+  webhook_secret?: string;
+}
+
+export interface GetPaymentProviderRequest {
+  bot_id: string;
+}
+
+/** PaymentProviderInfo describes how a bot accepts payments. */
+export interface PaymentProviderInfo {
+  /** Whether the server allows payments. */
+  enabled?: boolean;
+  /** Whether the bot has its own key. */
+  connected?: boolean;
+  /** The `provider_token` for sendInvoice, or empty if the bot cannot sell. */
+  token?: string;
+  test?: boolean;
+  /** The path on this server that receives the provider's events. */
+  webhook_path?: string;
+}
+
+/** PaymentJobDue tells the server to contact a provider about an order or a customer. Clients never receive it. */
+export interface PaymentJobDue {
+  order_id?: string;
+  customer?: number;
+}
+
+export type PaymentCustomerStatus =
+  | 'STATUS_UNSPECIFIED'
+  | 'SAVED'
+  | 'DELETING'
+  | 'DELETED'
+  /** The provider did not confirm the deletion within a week. */
+  | 'DELETION_FAILED';
+
 export interface PinRequest {
   conversation_id: number;
   request_id?: string;
@@ -9411,153 +10092,6 @@ export interface Place {
  * the coordinates to keep them out of the event log; call Places.Get for them.
  */
 export type PlaceChanged = Record<string, never>;
-
-export interface CreatePollRequest {
-  conversation_id: number;
-  request_id?: string;
-  /** Up to 300 characters. */
-  question?: string;
-  /** 1 to 12 options of up to 100 characters each. */
-  options?: string[];
-  /** Whether the voters are hidden from everyone. */
-  anonymous?: boolean;
-  /** Whether users can select several options. Not allowed in a quiz. */
-  multiple?: boolean;
-  /** Makes the poll a quiz, and specifies the correct answer. */
-  quiz?: PollQuiz;
-  /**
-   * The time until the poll closes automatically, up to 2,628,000 seconds (about a month). Zero keeps it
-   * open until Close is called.
-   */
-  seconds?: number;
-  /** As in SendRequest. */
-  readers?: Readers;
-  /** As in SendRequest. */
-  auto_delete_seconds?: number;
-}
-
-/**
- * PollQuiz contains a quiz's correct option and an explanation. It is revealed to each user after they
- * vote, and to everyone after the poll closes.
- */
-export interface PollQuiz {
-  /** The 1-based number of the correct option. */
-  option?: number;
-  /** Up to 200 characters. */
-  explanation?: string;
-}
-
-export interface CreatePollResponse {
-  /** Seq of the message. */
-  seq?: number;
-  /** Unix milliseconds. */
-  at?: number;
-}
-
-/**
- * PollVoteRequest contains all options that the caller votes for. It replaces their earlier
- * vote; without options, it withdraws that vote. In a quiz, the first vote is final.
- */
-export interface PollVoteRequest {
-  conversation_id: number;
-  request_id?: string;
-  /** Seq of the poll's message. */
-  seq?: number;
-  /** The 1-based numbers of the selected options. */
-  options?: number[];
-}
-
-/** PollVoteResponse contains the seq of the PollVoted event, or 0 if the vote was unchanged. */
-export interface PollVoteResponse {
-  seq?: number;
-}
-
-export interface ClosePollRequest {
-  conversation_id: number;
-  request_id?: string;
-  /** Seq of the poll's message. */
-  seq?: number;
-}
-
-export interface ClosePollResponse {
-  /** The seq of the PollClosed event, or 0 if the poll was already closed. */
-  seq?: number;
-}
-
-export interface ListPollsRequest {
-  conversation_id: number;
-  /** Seqs of up to 16 messages. */
-  seqs?: number[];
-}
-
-/**
- * ListPollsResponse contains the requested polls that the caller may see. Messages that are
- * not polls are left out.
- */
-export interface ListPollsResponse {
-  polls?: PollItem[];
-}
-
-export interface PollItem {
-  /** Seq of the message that contains the question. */
-  seq?: number;
-  options?: string[];
-  anonymous?: boolean;
-  multiple?: boolean;
-  quiz?: boolean;
-  /** When the poll closes automatically, in Unix milliseconds, or 0 for never. */
-  closes_at?: number;
-  /** Numbers of the options that the caller voted for. */
-  mine?: number[];
-  /** Absent if the caller has left the conversation and the result has changed since. */
-  result?: PollResult;
-  /** A quiz's answer. Set once the caller has voted or the poll is closed. */
-  solution?: PollQuiz;
-}
-
-export interface PollResult {
-  /** Number of votes for each option, in the order of the options. */
-  votes?: number[];
-  /** The number of users who voted. */
-  voters?: number;
-  closed?: boolean;
-}
-
-export interface PollVotersRequest {
-  conversation_id: number;
-  /** Seq of the poll's message. */
-  seq?: number;
-  /** Return only voters for this 1-based option. Zero means all voters. */
-  option?: number;
-  cursor?: string;
-  limit?: number;
-}
-
-export interface PollVotersResponse {
-  voters?: PollVoter[];
-  /** The cursor for the next page. Empty on the last page. */
-  cursor?: string;
-}
-
-export interface PollVoter {
-  user_id?: string;
-  options?: number[];
-}
-
-/**
- * PollVoted is sent to a conversation's members when a poll's result changes. It reveals neither the vote
- * nor the voter; call List for the new result.
- */
-export interface PollVoted {
-  /** Seq of the poll's message. */
-  seq?: number;
-}
-
-/** PollClosed is sent to a conversation's members when a poll is closed manually or by its timer. */
-export interface PollClosed {
-  /** Seq of the poll's message. */
-  seq?: number;
-}
 
 export interface ListPostsRequest {
   conversation_id: number;

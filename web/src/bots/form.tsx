@@ -7,6 +7,7 @@ import type { BotInfo, BotSettings } from '../api/types.gen.ts';
 import { t } from '../i18n/all.ts';
 import { fetchProfiles } from '../store/sync.ts';
 import { Switch } from '../ui/rows.tsx';
+import { PremiumHint } from '../premium/prompts.tsx';
 import { closeSheet, Sheet } from '../ui/sheet.tsx';
 import { ownBots } from './own.ts';
 import { strings } from './strings.ts';
@@ -32,6 +33,7 @@ export function BotForm({ bot }: { bot?: BotInfo }) {
     }
     ownBots.refresh();
   };
+  const { bots = [], max_bots = Infinity } = ownBots.value ?? {};
   const { name = '', description = '', reads_messages, inline = false } = settings.value;
   return (
     <Sheet title={bot ? strings.editBot : strings.newBot}>
@@ -95,6 +97,7 @@ export function BotForm({ bot }: { bot?: BotInfo }) {
         <p class="small wrong" role="alert">
           {error.value}
         </p>
+        {!bot && bots.length >= max_bots && <PremiumHint limit="max_bots" />}
         <footer class="ends">
           <button type="button" class="button" onClick={closeSheet}>
             {t.cancel}

@@ -5,6 +5,7 @@ import { useEffect } from 'preact/hooks';
 import { call } from '../api/socket.ts';
 import type { SavedPaymentDataResponse } from '../api/types.gen.ts';
 import { t } from '../i18n/index.ts';
+import { premium } from '../premium/state.ts';
 import { botUsername } from '../store/dialog.ts';
 import { Icon } from '../ui/icons.tsx';
 import { RowLabel } from '../ui/rows.tsx';
@@ -53,6 +54,7 @@ function PaymentData() {
     <Sheet title={strings.deleteData}>
       <div class="form scroll payment-form">
         <p class="soft">{strings.deleteDataHint}</p>
+        {premium.value.state && <p class="soft">{strings.cancelsPremium}</p>}
         {saved.value && (
           <ul class="rows" aria-live="polite">
             <li>

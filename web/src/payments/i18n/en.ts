@@ -44,6 +44,7 @@ export const en = {
   resultUnknown: 'We couldn’t confirm the result. Check with the seller or your bank before you pay again.',
   tryAgain: 'Try again',
   deleteData: 'Delete payment data',
+  cancelsPremium: 'This also cancels your Premium subscription. You keep Premium for the time you’ve paid for.',
   deleteDataRow: 'Saved addresses and cards',
   deleteDataHint:
     'This deletes your saved details, cancels unpaid orders, and asks payment providers to delete your cards. Sellers keep what you already sent them.',

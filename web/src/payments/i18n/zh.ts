@@ -43,6 +43,7 @@ export const zh: Strings = {
   resultUnknown: '无法确认付款结果。再次付款前，请先联系卖家或银行。',
   tryAgain: '重试',
   deleteData: '删除支付数据',
+  cancelsPremium: '这也会取消你的 Premium 订阅。Premium 在已付费期间继续有效。',
   deleteDataRow: '已保存的地址和银行卡',
   deleteDataHint:
     '这将删除你保存的信息、取消未付款的订单，并请求支付服务商删除你的银行卡。已发送给卖家的信息仍由卖家保留。',
