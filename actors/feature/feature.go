@@ -10,6 +10,7 @@ import (
 	"kith/actors/feature/audit"
 	"kith/actors/feature/automod"
 	"kith/actors/feature/backend"
+	"kith/actors/feature/botdrafts"
 	"kith/actors/feature/bots"
 	"kith/actors/feature/botupdates"
 	"kith/actors/feature/browsing"
@@ -32,6 +33,7 @@ import (
 	"kith/actors/feature/friends"
 	"kith/actors/feature/groups"
 	"kith/actors/feature/guardians"
+	"kith/actors/feature/inline"
 	"kith/actors/feature/keys"
 	"kith/actors/feature/live"
 	"kith/actors/feature/marks"
@@ -41,11 +43,13 @@ import (
 	"kith/actors/feature/nearby"
 	"kith/actors/feature/notices"
 	"kith/actors/feature/pages"
+	"kith/actors/feature/payments"
 	"kith/actors/feature/people"
 	"kith/actors/feature/pins"
 	"kith/actors/feature/places"
 	"kith/actors/feature/polls"
 	"kith/actors/feature/posts"
+	"kith/actors/feature/premium"
 	"kith/actors/feature/presence"
 	"kith/actors/feature/previews"
 	"kith/actors/feature/privacy"
@@ -62,6 +66,7 @@ import (
 	"kith/actors/feature/search"
 	"kith/actors/feature/servicemessages"
 	"kith/actors/feature/signin"
+	"kith/actors/feature/sponsored"
 	"kith/actors/feature/staff"
 	"kith/actors/feature/stickers"
 	"kith/actors/feature/tenants"
@@ -101,6 +106,7 @@ var All = []entity.Feature{
 	files.Feature,
 	stickers.Feature,
 	vault.Feature,
+	payments.Feature,
 	pins.Feature,
 	polls.Feature,
 	previews.Feature,
@@ -128,6 +134,8 @@ var All = []entity.Feature{
 	typing.Feature,
 	rooms.Feature,
 	translations.Feature,
+	premium.Feature,
+	sponsored.Feature,
 	diagnostics.Feature,
 	timers.Feature,
 	modes.Feature,
@@ -145,5 +153,7 @@ var All = []entity.Feature{
 	assistants.Feature,
 	automod.Feature,
 	bots.Feature,
+	botdrafts.Feature,
+	inline.Feature,
 	botupdates.Feature,
 }

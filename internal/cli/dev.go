@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -15,6 +16,7 @@ import (
 	"kith/gateway/httpapi"
 	"kith/internal/config"
 	"kith/internal/demo"
+	"kith/internal/payment/fake"
 	"kith/internal/server"
 	"kith/internal/service/signin"
 	"kith/loadtest/replay"
@@ -49,16 +51,17 @@ func (DevCmd) Help() string {
 		"Runs a server with simulated users who chat with each other and reply to your messages. Each one has its own " +
 		"connection and uses the public API. The simulation pauses while no real user is online. Press Ctrl-C to stop.\n\n" +
 		demo.StaffHint + "\n\n" +
+		"Try the bots @ferry_bot, which has buttons and inline mode, and @shop_bot, which accepts fake payments.\n\n" +
 		"If you turn on people nearby, simulated users appear around you. If you turn on crossed paths, the demo also " +
 		"simulates your phone's Bluetooth.\n\n" +
 		"Unless you pass --model or configure an assistant, the server includes Echo, a fake assistant that only " +
-		"quotes its input. Translations and transcripts are also fake, and are labeled as such.\n\n" +
+		"quotes its input. Translations, transcripts and payments are also fake, and are labeled as such.\n\n" +
 		"With --logs, each day of an IRC log is replayed as a group instead. Its users join, type, send, mention, " +
 		"react and read, but do not reply to you."
 }
 
 // Run implements `kith dev`.
-func (c *DevCmd) Run() (err error) {
+func (c *DevCmd) Run() error {
 	c.Profile = config.DevProfile
 	if c.Behind != "" {
 		return c.runBehindProxy()
@@ -67,6 +70,17 @@ func (c *DevCmd) Run() (err error) {
 	if err != nil {
 		return err
 	}
+	payments, url, err := serveOnLoopback(fake.New())
+	if err != nil {
+		return fmt.Errorf("start the fake payment provider: %w", err)
+	}
+	defer payments.Close()
+	cfg.Payments.FakeURL = cmp.Or(cfg.Payments.FakeURL, url)
+	return c.run(cfg)
+}
+
+// run applies the flags to cfg, and runs the server until the user quits.
+func (c *DevCmd) run(cfg config.Config) (err error) {
 	if c.Pace < 0 {
 		return fmt.Errorf("--pace is %v; it must be greater than 0", c.Pace)
 	}
@@ -106,6 +120,7 @@ func (c *DevCmd) Run() (err error) {
 	}
 	c.configureModel(&cfg)
 	model.configure(&cfg)
+	offerDemoPremium(&cfg)
 	cfg.Mailbox = mailbox(cfg, os.Stdout)
 	server.TuneMemory(os.Getenv, os.DirFS("/"))
 	n, err := server.New(cfg, server.NewLog(cfg.Log), false)
@@ -114,10 +129,11 @@ func (c *DevCmd) Run() (err error) {
 	}
 	n.Reread = func() (config.Config, error) {
 		again, err := config.Load(c.Flags, os.Environ())
-		again.Mailbox = cfg.Mailbox
+		again.Mailbox, again.Payments = cfg.Mailbox, cfg.Payments
 		again.DataDir, again.Operator, again.ClockSpeed = cfg.DataDir, cfg.Operator, cfg.ClockSpeed
 		c.configureModel(&again)
 		model.configure(&again)
+		offerDemoPremium(&again)
 		return again, err
 	}
 	go n.ReleaseIdleMemory() // Runs until the node stops.
@@ -174,8 +190,24 @@ func townOf(n *server.Node, pace float64) demo.Config {
 			req := httpapi.ChangeStaffRequest{User: user, Add: allStaffRoles}
 			return callSocket(n.OperatorSocket.Addr().String(), "/admin/staff/change", req, &httpapi.StaffMember{})
 		},
+		CallAdmin: func(path string, body any) error {
+			return callSocket(n.OperatorSocket.Addr().String(), path, body, new(any))
+		},
 		Newcomers: func() []string { return connectedAccounts(n) },
 		OnError:   func(err error) { n.Log.Warn("simulated user failed", "error", err) },
+	}
+}
+
+// demoPremiumPrice is $4.99.
+const demoPremiumPrice = 499
+
+// offerDemoPremium sells premium through the fake payment provider in each tenant that does not configure it.
+func offerDemoPremium(c *config.Config) {
+	for name, t := range c.Tenants {
+		if !t.Premium.Enabled && t.Premium.StripeSecret == "" {
+			t.Premium.Enabled, t.Premium.Price = true, demoPremiumPrice
+			c.Tenants[name] = t
+		}
 	}
 }
 

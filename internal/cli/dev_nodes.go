@@ -128,6 +128,9 @@ func (d *devCluster) grow(ctx context.Context, pace float64) (*demo.Town, error)
 	}
 	return demo.Open(ctx, demo.Config{
 		URL: "ws" + strings.TrimPrefix(d.url, "http") + "/connection/websocket", HTTP: d.url, Pace: pace,
+		CallAdmin: func(path string, body any) error {
+			return new(d.adminFlags(0)).call(ctx, http.MethodPost, path, body, new(any))
+		},
 		MakeStaff: func(user string) error {
 			add := StaffAddCmd{StaffFlags: StaffFlags{AdminFlags: d.adminFlags(0)}, User: user, Roles: allStaffRoles}
 			return add.Execute(io.Discard)
@@ -164,7 +167,8 @@ func (d *devCluster) start(ctx context.Context, i int, environ ...string) error 
 	}
 	defer log.Close()
 	cmd := exec.CommandContext(ctx, "/proc/self/exe", append(slices.Concat(os.Args[1:], d.modelFlags), "--behind", d.url, "--data-dir", dir,
-		"--listen-ws", "127.0.0.1:0", "--listen-internal", "127.0.0.1:0", "--set", "backup.schedule=", "--set", "cluster.name="+devName(i))...)
+		"--listen-ws", "127.0.0.1:0", "--listen-internal", "127.0.0.1:0", "--set", "backup.schedule=", "--set", "cluster.name="+devName(i),
+		"--set", "payments.fake_url="+d.cfg.Payments.FakeURL)...)
 	cmd.Args[0], cmd.Env, cmd.Stderr, cmd.SysProcAttr = os.Args[0], append(os.Environ(), environ...), log, &syscall.SysProcAttr{Setpgid: true}
 	_, inErr := cmd.StdinPipe()
 	out, err := cmd.StdoutPipe()
@@ -300,6 +304,7 @@ func (c *DevCmd) runBehindProxy() error {
 	serve := ServeCmd{Flags: c.Flags, JSON: true, adjust: func(cfg *config.Config) {
 		c.configureModel(cfg)
 		(&fakeAssistant{url: c.FakeModel}).configure(cfg)
+		offerDemoPremium(cfg)
 		cfg.Mailbox = box
 		cfg.PublicURL = cmp.Or(cfg.PublicURL, signInAddress(c.Behind))
 	}}

@@ -11,6 +11,7 @@ import (
 	"kith/actors/feature/translations"
 	"kith/actors/pb"
 	"kith/actors/policy"
+	"kith/actors/user"
 	"kith/gateway/session"
 	"kith/geo"
 	"kith/internal/legal"
@@ -81,8 +82,11 @@ func (l *PolicyLoader) Load(c Config, name string) (_ *Tenant, err error) {
 	}
 	t.Policy.Terms, t.Policy.RunBy, t.Policy.ClockSpeed = legal.WithPolicy(l.terms[t.Terms], &t.Policy), t.RunBy, c.ClockSpeed
 	t.Policy.Push, t.Policy.Assistants, t.Policy.Recipients = t.Push.Offer(), c.assistantsOf(name), c.recipientsOf(name)
+	t.Policy.FakePayments = c.Payments.FakeURL != ""
 	t.Policy.Calendar = t.Calendar.load()
 	t.Policy.Region, t.Policy.Transfers = c.Region, c.Transfers(name)
+	t.Policy.Premium = t.Premium.Plan()
+	user.PremiumEnabled.Set(&t.Policy, t.Premium.Enabled)
 	translations.Translates.Set(&t.Policy, t.Translator.URL != "")
 	translations.Transcribes.Set(&t.Policy, t.Transcriber.URL != "")
 	return &t, nil

@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/go-telegram/bot"
 	"google.golang.org/protobuf/proto"
 
 	"kith/actors/pb"
@@ -33,6 +34,8 @@ type Config struct {
 	Newcomers func() []string
 	// MakeStaff, if set, gives a user all staff roles. The built-in script then opens some cases.
 	MakeStaff func(user string) error
+	// CallAdmin, if set, posts JSON to the operator's API. The built-in script then has a sponsored message.
+	CallAdmin func(path string, body any) error
 	// Script defines the town's users and messages. Default: BuiltIn.
 	Script *Script
 	// Pace is a speed multiplier for the residents' activity. Default: 1.
@@ -41,7 +44,7 @@ type Config struct {
 	// time.Now and 1.
 	Now   func() time.Time
 	Clock float64
-	// OnError, if set, is called when a resident's action fails. The town keeps running.
+	// OnError, if set, is called when a resident's or bot's action fails, possibly concurrently. The town keeps running.
 	OnError func(error)
 }
 
@@ -55,6 +58,7 @@ type Town struct {
 	chats     []*chat
 	tribes    []*chat
 	mainGroup *chat
+	bots      []*bot.Bot
 	schedule  schedule
 	inbox     chan visitorMessage
 
@@ -117,9 +121,11 @@ func Open(ctx context.Context, cfg Config) (*Town, error) {
 	return t, nil
 }
 
-// Run simulates the residents until ctx is canceled.
+// Run simulates the residents and runs the bots until ctx is canceled.
 func (t *Town) Run(ctx context.Context) {
 	defer t.close()
+	waitForBots := t.startBots(ctx)
+	defer waitForBots()
 	t.seen = time.Now() // Start awake, since a visitor is likely to connect soon.
 	t.report(ctx, t.openDevices(ctx))
 	t.after(0, t.watch)

@@ -41,6 +41,7 @@ type Deps struct {
 	Log      *slog.Logger
 	Metrics  prometheus.Registerer
 
+	PublicURL     func(tenant string) string    // returns the base of a tenant's links
 	LongPolls     func() httpapi.LongPollBudget // called only while requests are served
 	SendsWebhooks func() bool                   // whether this node currently delivers webhooks; must not block
 }
@@ -55,6 +56,7 @@ type Service struct {
 	spooled spoolBudget
 	probes  chan struct{} // a semaphore of size maxProbes
 
+	inline   *inlineQueries
 	polls    longPolls
 	webhooks *webhookDispatcher
 
@@ -68,7 +70,7 @@ func New(deps Deps) (*Service, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Service{Deps: deps, methods: methodsByName(), metrics: m, limits: newLimits()}
+	s := &Service{Deps: deps, methods: methodsByName(), metrics: m, limits: newLimits(), inline: newInlineQueries()}
 	s.probes = make(chan struct{}, maxProbes)
 	s.tokens = ratelimit.NewCache[tokenKey, tokenState](maxKnownTokens)
 	s.ctx, s.stop = context.WithCancelCause(context.Background())
@@ -76,9 +78,9 @@ func New(deps Deps) (*Service, error) {
 	return s, nil
 }
 
-// Mount adds the Bot API and the BotTokens methods to h.
+// Mount adds the Bot API and the gateway methods of BotTokens and Inline to h.
 func (s *Service) Mount(h *httpapi.Server) error {
-	return errors.Join(h.Handle(s, "BotTokens"), h.Mount(
+	return errors.Join(h.Handle(s, "BotTokens"), h.Handle(inlineHandler{s}, "Inline"), h.Mount(
 		httpapi.Route{
 			Path: "/bot{token}/{method...}", Name: "bot_api", Methods: []string{fasthttp.MethodGet, fasthttp.MethodPost},
 			Serve: s.serveMethod, WriteError: writeError,
