@@ -1,6 +1,9 @@
 // Content accessors and layout for messages with attachments. Part of the initial bundle.
 
-import type { AlbumItem, Content, Text } from '../api/types.gen.ts';
+import type { AlbumItem, Content } from '../api/types.gen.ts';
+import { textOf } from '../store/text.ts';
+
+export { textOf };
 
 /** itemsOf returns a message's images and videos, excluding view-once photos. */
 export const itemsOf = (c: Content = {}): AlbumItem[] =>
@@ -24,12 +27,6 @@ export const isEncryptedFile = (ref = '') => ref.startsWith(encryptedPrefix);
 export const maxEncryptedBytes = 100 * 2 ** 20;
 
 const captioned = ['image', 'video', 'album', 'file'] as const;
-
-/** textOf returns the formatted text or caption of any content. */
-export function textOf(c: Content = {}): Text {
-  const media = c.image ?? c.video ?? c.album ?? c.file ?? c.voice;
-  return c.text ?? c.post?.text ?? { text: media?.caption ?? '', entities: media?.caption_entities };
-}
 
 export const captionOf = (c: Content = {}) => (!c.text && textOf(c).text) || '';
 

@@ -2,8 +2,8 @@
 // sync replaces it.
 
 import type { DialogItem, DialogState, Event, MessageSent, Role } from '../api/types.gen.ts';
-import { textOf } from '../files/content.ts';
 import { beginsAfter, isMessage, type Log, type Message } from './log.ts';
+import { textOf } from './text.ts';
 import { serverNow } from './time.ts';
 
 export type Dialog = DialogItem & {
