@@ -34,7 +34,7 @@ var ferryRoutes = []ferryRoute{
 	{"North Cove", "08:20, 13:20, 18:20", "$2.50"},
 }
 
-const ferryMenuText = "⛴ <b>Where would you like to go?</b>\nUse /keyboard for shortcuts, or /routes to see this menu again."
+const ferryMenuText = "<b>Where would you like to go?</b>\nUse /keyboard for shortcuts, or /routes to see this menu again."
 
 func handleFerryUpdate(ctx context.Context, api *bot.Bot, u *models.Update) error {
 	switch {
@@ -113,7 +113,7 @@ func ferryShortcuts() models.ReplyKeyboardMarkup {
 }
 
 func (r ferryRoute) timetable() string {
-	return fmt.Sprintf("⛴ <b>Harbor → %s</b>\nDaily at %s", r.name, r.departures)
+	return fmt.Sprintf("<b>Harbor → %s</b>\nDaily at %s", r.name, r.departures)
 }
 
 func (r ferryRoute) buttons() models.InlineKeyboardMarkup {

@@ -100,8 +100,10 @@ function usePlaceholder(field: RefObject<HTMLTextAreaElement | null>, placeholde
     const input = field.current!;
     const original = input.placeholder;
     input.placeholder = placeholder;
+    input.classList.add('bot-placeholder');
     return () => {
       input.placeholder = original;
+      input.classList.remove('bot-placeholder');
     };
   }, [placeholder]);
 }

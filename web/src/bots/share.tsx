@@ -23,7 +23,7 @@ export function confirmLocation(conversation: number) {
 
 export const confirmContact = (conversation: number) => openSheet(() => <SharePhone conversation={conversation} />);
 
-/** SharePhone lets the user enter a number, because an account need not have one. */
+/** SharePhone asks for the number, because the server stores only a hash of the verified one. */
 function SharePhone({ conversation }: { conversation: number }) {
   const self = person(me.value);
   const phone = useSignal(self.phone_number ?? '');

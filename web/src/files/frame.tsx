@@ -3,7 +3,7 @@
 
 import type { Content } from '../api/types.gen.ts';
 import { Lazy } from '../ui/lazy.tsx';
-import { MessageText } from '../messages/message-text.tsx';
+import { MessageText, type TextActions } from '../messages/message-text.tsx';
 import type { Message } from '../store/log.ts';
 import type { OutboxItem } from '../store/outbox.ts';
 import { captionOf, itemsOf, layout, textOf } from './content.ts';
@@ -26,14 +26,14 @@ export interface AttachmentProps {
 
 const load = () => import('./attachment.tsx');
 
-export function AttachmentFrame(carrier: AttachmentProps) {
+export function AttachmentFrame(carrier: AttachmentProps & TextActions) {
   const caption = textOf(carrier.content);
   return (
     <>
       <div class="room">
         <Lazy load={load} what="Attachment" props={carrier} quiet />
       </div>
-      {caption.text && <MessageText said={caption} />}
+      {caption.text && <MessageText said={caption} onCommand={carrier.onCommand} />}
     </>
   );
 }

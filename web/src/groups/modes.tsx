@@ -2,7 +2,7 @@
 
 import type { DialogInfo } from '../api/types.gen.ts';
 import { Switch } from '../ui/rows.tsx';
-import { hasPosts, moderates, type Dialog } from '../store/dialog.ts';
+import { hasPosts, isBot, moderates, type Dialog } from '../store/dialog.ts';
 import { enqueue } from '../store/outbox.ts';
 import { updateDialog } from '../store/state.ts';
 import { scheduleSync } from '../store/sync.ts';
@@ -24,7 +24,7 @@ export function Modes({ dialog: d }: { dialog: Dialog }) {
   };
   return (
     <>
-      {info && !hasPosts(d) && (
+      {info && !hasPosts(d) && !isBot(d.peer) && (
         <Switch name={t.discreet} hint={t.discreetSays} on={Boolean(info.discreet)} set={discreet} />
       )}
       {info && (d.peer || moderates(d, 'CHANGE_SETTINGS')) && (

@@ -69,6 +69,7 @@ export function Bubble({ dialog: d, message, named, read }: BubbleProps) {
   const frame = trusted && refOf(body.content)?.startsWith('kith-') ? frameOf(body.content) : undefined;
   const preview = body.content.text?.preview;
   const sticker = (trusted || body.content.sticker?.pack === 'builtin') && stickerOf(body.content);
+  const onCommand = commandSender(d, message.by);
   const Generated = body.generated && answersModule()?.GeneratedMessage;
   return (
     <div
@@ -130,9 +131,9 @@ export function Bubble({ dialog: d, message, named, read }: BubbleProps) {
           <Lazy load={shared} what="SharedPost" props={body.content.shared_post} quiet />
         </div>
       ) : frame ? (
-        <AttachmentFrame content={body.content} conversation={conversation} message={message} />
+        <AttachmentFrame content={body.content} conversation={conversation} message={message} onCommand={onCommand} />
       ) : (
-        <Content message={body} imageUrl={imageUrl} onCommand={commandSender(d, message.by)} />
+        <Content message={body} imageUrl={imageUrl} onCommand={onCommand} />
       )}
       {isRequested(d, message.seq, true) && (
         <Lazy

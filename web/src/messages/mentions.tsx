@@ -3,7 +3,7 @@
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { call } from '../api/socket.ts';
-import { moderates, type Dialog } from '../store/dialog.ts';
+import { botUsername, isBot, moderates, type Dialog } from '../store/dialog.ts';
 import { perConversation } from '../store/per-conversation.ts';
 import { dialog, knownPeople, me, nameOf, person, replacePeople, type Person } from '../store/state.ts';
 import { PersonAvatar } from '../ui/avatar.tsx';
@@ -110,6 +110,7 @@ export function matching(people: readonly Person[], begun: string): Person[] {
 
 /** calledBy returns a user's first name, or their full name if the first name is ambiguous. */
 function calledBy(p: Person, all: readonly Person[]): string {
+  if (isBot(p.user_id)) return botUsername(p.user_id); // Bots look for their username in the text.
   const first = (of: Person) => of.first_name || nameOf(of);
   return all.some((other) => other.user_id !== p.user_id && first(other) === first(p)) ? nameOf(p) : first(p);
 }

@@ -64,8 +64,8 @@ function mark(
       ) : (
         inner
       );
-    case 'command':
-      return onCommand && text.startsWith('/') ? (
+    case 'command': // A sender can give any range this type.
+      return onCommand && /^\/[\w@]+$/.test(text) ? (
         <button class="mention" tabIndex={-1} onClick={() => onCommand(text)}>
           {inner}
         </button>

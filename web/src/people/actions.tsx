@@ -93,7 +93,9 @@ export function confirmBlock(id: string) {
     );
   confirm(
     strings.blockAsk(nameOf(person(id))),
-    `${strings.blockMeans} ${directWith(id)?.side === 'ASKED' ? strings.requestGoes : strings.chatStays}`,
+    isBot(id)
+      ? strings.blockBotMeans
+      : `${strings.blockMeans} ${directWith(id)?.side === 'ASKED' ? strings.requestGoes : strings.chatStays}`,
     t.block,
     () => {
       block(id);

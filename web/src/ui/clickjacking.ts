@@ -11,7 +11,7 @@ const clickDelay = 500;
  * screens usable.
  */
 const loading = 10_000;
-const controls = '.button, .wide, input';
+const controls = '.button, .wide, .bot-keyboard, input';
 
 /**
  * hasInteracted is true after the first accepted click or key press. Until then, an untrusted link may

@@ -128,6 +128,7 @@ export const en = {
   blockAsk: (name: string) => `Block ${name}?`,
   blockMeans:
     'They won’t be able to message you, add you to groups or see when you’re online. They won’t be notified, but may notice from your profile. They can still delete what they sent.',
+  blockBotMeans: 'The bot won’t be able to message you. Its developer will know that you blocked it.',
   chatStays: 'Your chat is kept, and they can edit or delete messages as before.',
   requestGoes: 'Their request will be deleted.',
   youBlocked: (name: string) => `You blocked ${name}.`,

@@ -109,6 +109,7 @@ export const zh: Strings = {
   blockAsk: (name) => `屏蔽${name}？`,
   blockMeans:
     '对方无法再给你发消息或把你加入群组，也看不到你是否在线。对方不会收到通知，但可能从你的资料页察觉。对方仍可撤回已发出的内容。',
+  blockBotMeans: '机器人将无法给你发消息。其开发者会知道你已将它屏蔽。',
   chatStays: '聊天会保留，但对方仍可像以前一样编辑或删除消息。',
   requestGoes: '对方的请求将被删除。',
   youBlocked: (name) => `你已屏蔽${name}。`,
