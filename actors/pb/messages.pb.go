@@ -175,7 +175,7 @@ func (x Generated_Ending) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Generated_Ending.Descriptor instead.
 func (Generated_Ending) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{58, 0}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{61, 0}
 }
 
 type SendRequest struct {
@@ -2349,6 +2349,8 @@ type Content struct {
 	//	*Content_Post
 	//	*Content_SharedPost
 	//	*Content_Encrypted
+	//	*Content_Invoice
+	//	*Content_PaymentReceipt
 	Type          isContent_Type `protobuf_oneof:"type"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2526,6 +2528,24 @@ func (x *Content) GetEncrypted() *Encrypted {
 	return nil
 }
 
+func (x *Content) GetInvoice() *Invoice {
+	if x != nil {
+		if x, ok := x.Type.(*Content_Invoice); ok {
+			return x.Invoice
+		}
+	}
+	return nil
+}
+
+func (x *Content) GetPaymentReceipt() *PaymentReceipt {
+	if x != nil {
+		if x, ok := x.Type.(*Content_PaymentReceipt); ok {
+			return x.PaymentReceipt
+		}
+	}
+	return nil
+}
+
 type isContent_Type interface {
 	isContent_Type()
 }
@@ -2590,6 +2610,14 @@ type Content_Encrypted struct {
 	Encrypted *Encrypted `protobuf:"bytes,16,opt,name=encrypted,proto3,oneof"`
 }
 
+type Content_Invoice struct {
+	Invoice *Invoice `protobuf:"bytes,70,opt,name=invoice,proto3,oneof"`
+}
+
+type Content_PaymentReceipt struct {
+	PaymentReceipt *PaymentReceipt `protobuf:"bytes,71,opt,name=payment_receipt,json=paymentReceipt,proto3,oneof"`
+}
+
 func (*Content_Text) isContent_Type() {}
 
 func (*Content_Image) isContent_Type() {}
@@ -2620,6 +2648,282 @@ func (*Content_SharedPost) isContent_Type() {}
 
 func (*Content_Encrypted) isContent_Type() {}
 
+func (*Content_Invoice) isContent_Type() {}
+
+func (*Content_PaymentReceipt) isContent_Type() {}
+
+// An Invoice offers a product. Only bots can send it, and it cannot be edited or forwarded. See Payments.
+type Invoice struct {
+	state               protoimpl.MessageState `protogen:"open.v1"`
+	BotId               string                 `protobuf:"bytes,1,opt,name=bot_id,json=botId,proto3" json:"bot_id,omitempty"` // The seller.
+	Title               string                 `protobuf:"bytes,2,opt,name=title,proto3" json:"title,omitempty"`              // 1 to 32 characters.
+	Description         string                 `protobuf:"bytes,3,opt,name=description,proto3" json:"description,omitempty"`  // 1 to 255 characters.
+	Photo               *Image                 `protobuf:"bytes,4,opt,name=photo,proto3" json:"photo,omitempty"`
+	Currency            string                 `protobuf:"bytes,5,opt,name=currency,proto3" json:"currency,omitempty"` // An ISO 4217 code, such as "USD".
+	Prices              []*LabeledPrice        `protobuf:"bytes,6,rep,name=prices,proto3" json:"prices,omitempty"`
+	Test                bool                   `protobuf:"varint,7,opt,name=test,proto3" json:"test,omitempty"` // Whether the seller's provider is in test mode, so that no money moves.
+	NeedName            bool                   `protobuf:"varint,8,opt,name=need_name,json=needName,proto3" json:"need_name,omitempty"`
+	NeedPhoneNumber     bool                   `protobuf:"varint,9,opt,name=need_phone_number,json=needPhoneNumber,proto3" json:"need_phone_number,omitempty"`
+	NeedEmail           bool                   `protobuf:"varint,10,opt,name=need_email,json=needEmail,proto3" json:"need_email,omitempty"`
+	NeedShippingAddress bool                   `protobuf:"varint,11,opt,name=need_shipping_address,json=needShippingAddress,proto3" json:"need_shipping_address,omitempty"`
+	Flexible            bool                   `protobuf:"varint,12,opt,name=flexible,proto3" json:"flexible,omitempty"` // Whether the bot offers shipping options for the buyer's address.
+	SendEmailToProvider bool                   `protobuf:"varint,13,opt,name=send_email_to_provider,json=sendEmailToProvider,proto3" json:"send_email_to_provider,omitempty"`
+	StartParameter      string                 `protobuf:"bytes,14,opt,name=start_parameter,json=startParameter,proto3" json:"start_parameter,omitempty"`
+	SealedPayload       []byte                 `protobuf:"bytes,15,opt,name=sealed_payload,json=sealedPayload,proto3" json:"sealed_payload,omitempty"` // The bot's own reference, encrypted.
+	unknownFields       protoimpl.UnknownFields
+	sizeCache           protoimpl.SizeCache
+}
+
+func (x *Invoice) Reset() {
+	*x = Invoice{}
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[38]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Invoice) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Invoice) ProtoMessage() {}
+
+func (x *Invoice) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[38]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Invoice.ProtoReflect.Descriptor instead.
+func (*Invoice) Descriptor() ([]byte, []int) {
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{38}
+}
+
+func (x *Invoice) GetBotId() string {
+	if x != nil {
+		return x.BotId
+	}
+	return ""
+}
+
+func (x *Invoice) GetTitle() string {
+	if x != nil {
+		return x.Title
+	}
+	return ""
+}
+
+func (x *Invoice) GetDescription() string {
+	if x != nil {
+		return x.Description
+	}
+	return ""
+}
+
+func (x *Invoice) GetPhoto() *Image {
+	if x != nil {
+		return x.Photo
+	}
+	return nil
+}
+
+func (x *Invoice) GetCurrency() string {
+	if x != nil {
+		return x.Currency
+	}
+	return ""
+}
+
+func (x *Invoice) GetPrices() []*LabeledPrice {
+	if x != nil {
+		return x.Prices
+	}
+	return nil
+}
+
+func (x *Invoice) GetTest() bool {
+	if x != nil {
+		return x.Test
+	}
+	return false
+}
+
+func (x *Invoice) GetNeedName() bool {
+	if x != nil {
+		return x.NeedName
+	}
+	return false
+}
+
+func (x *Invoice) GetNeedPhoneNumber() bool {
+	if x != nil {
+		return x.NeedPhoneNumber
+	}
+	return false
+}
+
+func (x *Invoice) GetNeedEmail() bool {
+	if x != nil {
+		return x.NeedEmail
+	}
+	return false
+}
+
+func (x *Invoice) GetNeedShippingAddress() bool {
+	if x != nil {
+		return x.NeedShippingAddress
+	}
+	return false
+}
+
+func (x *Invoice) GetFlexible() bool {
+	if x != nil {
+		return x.Flexible
+	}
+	return false
+}
+
+func (x *Invoice) GetSendEmailToProvider() bool {
+	if x != nil {
+		return x.SendEmailToProvider
+	}
+	return false
+}
+
+func (x *Invoice) GetStartParameter() string {
+	if x != nil {
+		return x.StartParameter
+	}
+	return ""
+}
+
+func (x *Invoice) GetSealedPayload() []byte {
+	if x != nil {
+		return x.SealedPayload
+	}
+	return nil
+}
+
+// A LabeledPrice is a part of a total.
+type LabeledPrice struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Label         string                 `protobuf:"bytes,1,opt,name=label,proto3" json:"label,omitempty"`
+	Amount        int32                  `protobuf:"varint,2,opt,name=amount,proto3" json:"amount,omitempty"` // In the currency's minor units, such as cents. A discount is negative.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LabeledPrice) Reset() {
+	*x = LabeledPrice{}
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[39]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LabeledPrice) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LabeledPrice) ProtoMessage() {}
+
+func (x *LabeledPrice) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[39]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LabeledPrice.ProtoReflect.Descriptor instead.
+func (*LabeledPrice) Descriptor() ([]byte, []int) {
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{39}
+}
+
+func (x *LabeledPrice) GetLabel() string {
+	if x != nil {
+		return x.Label
+	}
+	return ""
+}
+
+func (x *LabeledPrice) GetAmount() int32 {
+	if x != nil {
+		return x.Amount
+	}
+	return 0
+}
+
+// A PaymentReceipt confirms a payment in the buyer's chat with the bot. Only the server can send it. It has
+// no amount, because the server keeps no transaction history.
+type PaymentReceipt struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Title         string                 `protobuf:"bytes,1,opt,name=title,proto3" json:"title,omitempty"`                    // The invoice's title.
+	OrderId       string                 `protobuf:"bytes,2,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"` // The seller knows the payment by this ID.
+	Test          bool                   `protobuf:"varint,3,opt,name=test,proto3" json:"test,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PaymentReceipt) Reset() {
+	*x = PaymentReceipt{}
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[40]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PaymentReceipt) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PaymentReceipt) ProtoMessage() {}
+
+func (x *PaymentReceipt) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[40]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PaymentReceipt.ProtoReflect.Descriptor instead.
+func (*PaymentReceipt) Descriptor() ([]byte, []int) {
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{40}
+}
+
+func (x *PaymentReceipt) GetTitle() string {
+	if x != nil {
+		return x.Title
+	}
+	return ""
+}
+
+func (x *PaymentReceipt) GetOrderId() string {
+	if x != nil {
+		return x.OrderId
+	}
+	return ""
+}
+
+func (x *PaymentReceipt) GetTest() bool {
+	if x != nil {
+		return x.Test
+	}
+	return false
+}
+
 // Encrypted is the only content of an end-to-end encrypted conversation. See the encryption guide.
 type Encrypted struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2636,7 +2940,7 @@ type Encrypted struct {
 
 func (x *Encrypted) Reset() {
 	*x = Encrypted{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[38]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2648,7 +2952,7 @@ func (x *Encrypted) String() string {
 func (*Encrypted) ProtoMessage() {}
 
 func (x *Encrypted) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[38]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2661,7 +2965,7 @@ func (x *Encrypted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Encrypted.ProtoReflect.Descriptor instead.
 func (*Encrypted) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{38}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Encrypted) GetCiphertext() string {
@@ -2705,7 +3009,7 @@ type Text struct {
 
 func (x *Text) Reset() {
 	*x = Text{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[39]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2717,7 +3021,7 @@ func (x *Text) String() string {
 func (*Text) ProtoMessage() {}
 
 func (x *Text) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[39]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2730,7 +3034,7 @@ func (x *Text) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Text.ProtoReflect.Descriptor instead.
 func (*Text) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{39}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Text) GetText() string {
@@ -2771,7 +3075,7 @@ type TextEntity struct {
 
 func (x *TextEntity) Reset() {
 	*x = TextEntity{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[40]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2783,7 +3087,7 @@ func (x *TextEntity) String() string {
 func (*TextEntity) ProtoMessage() {}
 
 func (x *TextEntity) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[40]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2796,7 +3100,7 @@ func (x *TextEntity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TextEntity.ProtoReflect.Descriptor instead.
 func (*TextEntity) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{40}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *TextEntity) GetType() string {
@@ -2840,7 +3144,7 @@ type Media struct {
 
 func (x *Media) Reset() {
 	*x = Media{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[41]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2852,7 +3156,7 @@ func (x *Media) String() string {
 func (*Media) ProtoMessage() {}
 
 func (x *Media) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[41]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2865,7 +3169,7 @@ func (x *Media) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Media.ProtoReflect.Descriptor instead.
 func (*Media) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{41}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Media) GetRef() string {
@@ -2905,7 +3209,7 @@ type Image struct {
 
 func (x *Image) Reset() {
 	*x = Image{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[42]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2917,7 +3221,7 @@ func (x *Image) String() string {
 func (*Image) ProtoMessage() {}
 
 func (x *Image) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[42]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2930,7 +3234,7 @@ func (x *Image) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Image.ProtoReflect.Descriptor instead.
 func (*Image) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{42}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Image) GetMedia() *Media {
@@ -3002,7 +3306,7 @@ type Voice struct {
 
 func (x *Voice) Reset() {
 	*x = Voice{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[43]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3014,7 +3318,7 @@ func (x *Voice) String() string {
 func (*Voice) ProtoMessage() {}
 
 func (x *Voice) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[43]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3027,7 +3331,7 @@ func (x *Voice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Voice.ProtoReflect.Descriptor instead.
 func (*Voice) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{43}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *Voice) GetMedia() *Media {
@@ -3081,7 +3385,7 @@ type Video struct {
 
 func (x *Video) Reset() {
 	*x = Video{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[44]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3093,7 +3397,7 @@ func (x *Video) String() string {
 func (*Video) ProtoMessage() {}
 
 func (x *Video) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[44]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3106,7 +3410,7 @@ func (x *Video) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Video.ProtoReflect.Descriptor instead.
 func (*Video) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{44}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Video) GetMedia() *Media {
@@ -3177,7 +3481,7 @@ type Album struct {
 
 func (x *Album) Reset() {
 	*x = Album{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[45]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3189,7 +3493,7 @@ func (x *Album) String() string {
 func (*Album) ProtoMessage() {}
 
 func (x *Album) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[45]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3202,7 +3506,7 @@ func (x *Album) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Album.ProtoReflect.Descriptor instead.
 func (*Album) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{45}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *Album) GetItems() []*Album_Item {
@@ -3240,7 +3544,7 @@ type Post struct {
 
 func (x *Post) Reset() {
 	*x = Post{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[46]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3252,7 +3556,7 @@ func (x *Post) String() string {
 func (*Post) ProtoMessage() {}
 
 func (x *Post) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[46]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3265,7 +3569,7 @@ func (x *Post) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Post.ProtoReflect.Descriptor instead.
 func (*Post) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{46}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Post) GetText() *Text {
@@ -3301,7 +3605,7 @@ type SharedPost struct {
 
 func (x *SharedPost) Reset() {
 	*x = SharedPost{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[47]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3313,7 +3617,7 @@ func (x *SharedPost) String() string {
 func (*SharedPost) ProtoMessage() {}
 
 func (x *SharedPost) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[47]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3326,7 +3630,7 @@ func (x *SharedPost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharedPost.ProtoReflect.Descriptor instead.
 func (*SharedPost) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{47}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *SharedPost) GetConversationId() uint64 {
@@ -3356,7 +3660,7 @@ type File struct {
 
 func (x *File) Reset() {
 	*x = File{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[48]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3368,7 +3672,7 @@ func (x *File) String() string {
 func (*File) ProtoMessage() {}
 
 func (x *File) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[48]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3381,7 +3685,7 @@ func (x *File) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use File.ProtoReflect.Descriptor instead.
 func (*File) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{48}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *File) GetMedia() *Media {
@@ -3431,7 +3735,7 @@ type AudioTags struct {
 
 func (x *AudioTags) Reset() {
 	*x = AudioTags{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[49]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3443,7 +3747,7 @@ func (x *AudioTags) String() string {
 func (*AudioTags) ProtoMessage() {}
 
 func (x *AudioTags) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[49]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3456,7 +3760,7 @@ func (x *AudioTags) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AudioTags.ProtoReflect.Descriptor instead.
 func (*AudioTags) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{49}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *AudioTags) GetTitle() string {
@@ -3493,7 +3797,7 @@ type Sticker struct {
 
 func (x *Sticker) Reset() {
 	*x = Sticker{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[50]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3505,7 +3809,7 @@ func (x *Sticker) String() string {
 func (*Sticker) ProtoMessage() {}
 
 func (x *Sticker) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[50]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3518,7 +3822,7 @@ func (x *Sticker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sticker.ProtoReflect.Descriptor instead.
 func (*Sticker) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{50}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *Sticker) GetMedia() *Media {
@@ -3558,7 +3862,7 @@ type Link struct {
 
 func (x *Link) Reset() {
 	*x = Link{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[51]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3570,7 +3874,7 @@ func (x *Link) String() string {
 func (*Link) ProtoMessage() {}
 
 func (x *Link) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[51]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3583,7 +3887,7 @@ func (x *Link) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Link.ProtoReflect.Descriptor instead.
 func (*Link) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{51}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *Link) GetUrl() string {
@@ -3647,7 +3951,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[52]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3659,7 +3963,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[52]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3672,7 +3976,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{52}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *Location) GetLatitude() float64 {
@@ -3715,7 +4019,7 @@ type LiveLocation struct {
 
 func (x *LiveLocation) Reset() {
 	*x = LiveLocation{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[53]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3727,7 +4031,7 @@ func (x *LiveLocation) String() string {
 func (*LiveLocation) ProtoMessage() {}
 
 func (x *LiveLocation) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[53]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3740,7 +4044,7 @@ func (x *LiveLocation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LiveLocation.ProtoReflect.Descriptor instead.
 func (*LiveLocation) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{53}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *LiveLocation) GetSeconds() uint32 {
@@ -3762,7 +4066,7 @@ type Contact struct {
 
 func (x *Contact) Reset() {
 	*x = Contact{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[54]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3774,7 +4078,7 @@ func (x *Contact) String() string {
 func (*Contact) ProtoMessage() {}
 
 func (x *Contact) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[54]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3787,7 +4091,7 @@ func (x *Contact) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Contact.ProtoReflect.Descriptor instead.
 func (*Contact) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{54}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *Contact) GetName() string {
@@ -3822,7 +4126,7 @@ type Custom struct {
 
 func (x *Custom) Reset() {
 	*x = Custom{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[55]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3834,7 +4138,7 @@ func (x *Custom) String() string {
 func (*Custom) ProtoMessage() {}
 
 func (x *Custom) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[55]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3847,7 +4151,7 @@ func (x *Custom) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Custom.ProtoReflect.Descriptor instead.
 func (*Custom) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{55}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *Custom) GetType() string {
@@ -3879,7 +4183,7 @@ type Forwarded struct {
 
 func (x *Forwarded) Reset() {
 	*x = Forwarded{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[56]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3891,7 +4195,7 @@ func (x *Forwarded) String() string {
 func (*Forwarded) ProtoMessage() {}
 
 func (x *Forwarded) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[56]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3904,7 +4208,7 @@ func (x *Forwarded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Forwarded.ProtoReflect.Descriptor instead.
 func (*Forwarded) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{56}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *Forwarded) GetBy() string {
@@ -3960,7 +4264,7 @@ type MessageSent struct {
 
 func (x *MessageSent) Reset() {
 	*x = MessageSent{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[57]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3972,7 +4276,7 @@ func (x *MessageSent) String() string {
 func (*MessageSent) ProtoMessage() {}
 
 func (x *MessageSent) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[57]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3985,7 +4289,7 @@ func (x *MessageSent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageSent.ProtoReflect.Descriptor instead.
 func (*MessageSent) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{57}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *MessageSent) GetContent() *Content {
@@ -4116,7 +4420,7 @@ type Generated struct {
 
 func (x *Generated) Reset() {
 	*x = Generated{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[58]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4128,7 +4432,7 @@ func (x *Generated) String() string {
 func (*Generated) ProtoMessage() {}
 
 func (x *Generated) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[58]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4141,7 +4445,7 @@ func (x *Generated) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Generated.ProtoReflect.Descriptor instead.
 func (*Generated) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{58}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *Generated) GetProvider() string {
@@ -4204,7 +4508,7 @@ type ForwardedCopies struct {
 
 func (x *ForwardedCopies) Reset() {
 	*x = ForwardedCopies{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[59]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4216,7 +4520,7 @@ func (x *ForwardedCopies) String() string {
 func (*ForwardedCopies) ProtoMessage() {}
 
 func (x *ForwardedCopies) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[59]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4229,7 +4533,7 @@ func (x *ForwardedCopies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardedCopies.ProtoReflect.Descriptor instead.
 func (*ForwardedCopies) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{59}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *ForwardedCopies) GetCopies() []*ForwardedCopy {
@@ -4249,7 +4553,7 @@ type ForwardedCopy struct {
 
 func (x *ForwardedCopy) Reset() {
 	*x = ForwardedCopy{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[60]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4261,7 +4565,7 @@ func (x *ForwardedCopy) String() string {
 func (*ForwardedCopy) ProtoMessage() {}
 
 func (x *ForwardedCopy) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[60]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4274,7 +4578,7 @@ func (x *ForwardedCopy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardedCopy.ProtoReflect.Descriptor instead.
 func (*ForwardedCopy) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{60}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *ForwardedCopy) GetConversationId() uint64 {
@@ -4302,7 +4606,7 @@ type ForwardedFrom struct {
 
 func (x *ForwardedFrom) Reset() {
 	*x = ForwardedFrom{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[61]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4314,7 +4618,7 @@ func (x *ForwardedFrom) String() string {
 func (*ForwardedFrom) ProtoMessage() {}
 
 func (x *ForwardedFrom) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[61]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4327,7 +4631,7 @@ func (x *ForwardedFrom) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardedFrom.ProtoReflect.Descriptor instead.
 func (*ForwardedFrom) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{61}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *ForwardedFrom) GetConversationId() uint64 {
@@ -4356,7 +4660,7 @@ type ForwardingEnded struct {
 
 func (x *ForwardingEnded) Reset() {
 	*x = ForwardingEnded{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[62]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4368,7 +4672,7 @@ func (x *ForwardingEnded) String() string {
 func (*ForwardingEnded) ProtoMessage() {}
 
 func (x *ForwardingEnded) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[62]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4381,7 +4685,7 @@ func (x *ForwardingEnded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardingEnded.ProtoReflect.Descriptor instead.
 func (*ForwardingEnded) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{62}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *ForwardingEnded) GetFrom() uint64 {
@@ -4411,7 +4715,7 @@ type MessageEdited struct {
 
 func (x *MessageEdited) Reset() {
 	*x = MessageEdited{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[63]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4423,7 +4727,7 @@ func (x *MessageEdited) String() string {
 func (*MessageEdited) ProtoMessage() {}
 
 func (x *MessageEdited) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[63]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4436,7 +4740,7 @@ func (x *MessageEdited) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageEdited.ProtoReflect.Descriptor instead.
 func (*MessageEdited) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{63}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *MessageEdited) GetSeq() uint64 {
@@ -4464,7 +4768,7 @@ type MessageRevoked struct {
 
 func (x *MessageRevoked) Reset() {
 	*x = MessageRevoked{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[64]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4476,7 +4780,7 @@ func (x *MessageRevoked) String() string {
 func (*MessageRevoked) ProtoMessage() {}
 
 func (x *MessageRevoked) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[64]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4489,7 +4793,7 @@ func (x *MessageRevoked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageRevoked.ProtoReflect.Descriptor instead.
 func (*MessageRevoked) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{64}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *MessageRevoked) GetSeq() uint64 {
@@ -4513,7 +4817,7 @@ type MessagesExpired struct {
 
 func (x *MessagesExpired) Reset() {
 	*x = MessagesExpired{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[65]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4525,7 +4829,7 @@ func (x *MessagesExpired) String() string {
 func (*MessagesExpired) ProtoMessage() {}
 
 func (x *MessagesExpired) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[65]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4538,7 +4842,7 @@ func (x *MessagesExpired) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessagesExpired.ProtoReflect.Descriptor instead.
 func (*MessagesExpired) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{65}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *MessagesExpired) GetFrom() uint64 {
@@ -4575,7 +4879,7 @@ type Album_Item struct {
 
 func (x *Album_Item) Reset() {
 	*x = Album_Item{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[66]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4587,7 +4891,7 @@ func (x *Album_Item) String() string {
 func (*Album_Item) ProtoMessage() {}
 
 func (x *Album_Item) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[66]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4600,7 +4904,7 @@ func (x *Album_Item) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Album_Item.ProtoReflect.Descriptor instead.
 func (*Album_Item) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{45, 0}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{48, 0}
 }
 
 func (x *Album_Item) GetType() isAlbum_Item_Type {
@@ -4801,7 +5105,7 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"moreBefore\x12\x1d\n" +
 	"\n" +
 	"more_after\x18\x03 \x01(\bR\tmoreAfter\x12\x15\n" +
-	"\x06at_seq\x18\x04 \x01(\x04R\x05atSeq\"\x9c\x05\n" +
+	"\x06at_seq\x18\x04 \x01(\x04R\x05atSeq\"\x8e\x06\n" +
 	"\aContent\x12#\n" +
 	"\x04text\x18\x01 \x01(\v2\r.kith.v1.TextH\x00R\x04text\x12&\n" +
 	"\x05image\x18\x02 \x01(\v2\x0e.kith.v1.ImageH\x00R\x05image\x12&\n" +
@@ -4819,8 +5123,35 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\x04post\x18\x0e \x01(\v2\r.kith.v1.PostH\x00R\x04post\x126\n" +
 	"\vshared_post\x18\x0f \x01(\v2\x13.kith.v1.SharedPostH\x00R\n" +
 	"sharedPost\x122\n" +
-	"\tencrypted\x18\x10 \x01(\v2\x12.kith.v1.EncryptedH\x00R\tencryptedB\x06\n" +
-	"\x04typeJ\x04\b\v\x10\f\"y\n" +
+	"\tencrypted\x18\x10 \x01(\v2\x12.kith.v1.EncryptedH\x00R\tencrypted\x12,\n" +
+	"\ainvoice\x18F \x01(\v2\x10.kith.v1.InvoiceH\x00R\ainvoice\x12B\n" +
+	"\x0fpayment_receipt\x18G \x01(\v2\x17.kith.v1.PaymentReceiptH\x00R\x0epaymentReceiptB\x06\n" +
+	"\x04typeJ\x04\b\v\x10\f\"\x9a\x04\n" +
+	"\aInvoice\x12\x15\n" +
+	"\x06bot_id\x18\x01 \x01(\tR\x05botId\x12\x14\n" +
+	"\x05title\x18\x02 \x01(\tR\x05title\x12 \n" +
+	"\vdescription\x18\x03 \x01(\tR\vdescription\x12$\n" +
+	"\x05photo\x18\x04 \x01(\v2\x0e.kith.v1.ImageR\x05photo\x12\x1a\n" +
+	"\bcurrency\x18\x05 \x01(\tR\bcurrency\x12-\n" +
+	"\x06prices\x18\x06 \x03(\v2\x15.kith.v1.LabeledPriceR\x06prices\x12\x12\n" +
+	"\x04test\x18\a \x01(\bR\x04test\x12\x1b\n" +
+	"\tneed_name\x18\b \x01(\bR\bneedName\x12*\n" +
+	"\x11need_phone_number\x18\t \x01(\bR\x0fneedPhoneNumber\x12\x1d\n" +
+	"\n" +
+	"need_email\x18\n" +
+	" \x01(\bR\tneedEmail\x122\n" +
+	"\x15need_shipping_address\x18\v \x01(\bR\x13needShippingAddress\x12\x1a\n" +
+	"\bflexible\x18\f \x01(\bR\bflexible\x123\n" +
+	"\x16send_email_to_provider\x18\r \x01(\bR\x13sendEmailToProvider\x12'\n" +
+	"\x0fstart_parameter\x18\x0e \x01(\tR\x0estartParameter\x12%\n" +
+	"\x0esealed_payload\x18\x0f \x01(\fR\rsealedPayload\"<\n" +
+	"\fLabeledPrice\x12\x14\n" +
+	"\x05label\x18\x01 \x01(\tR\x05label\x12\x16\n" +
+	"\x06amount\x18\x02 \x01(\x05R\x06amount\"U\n" +
+	"\x0ePaymentReceipt\x12\x14\n" +
+	"\x05title\x18\x01 \x01(\tR\x05title\x12\x19\n" +
+	"\border_id\x18\x02 \x01(\tR\aorderId\x12\x12\n" +
+	"\x04test\x18\x03 \x01(\bR\x04test\"y\n" +
 	"\tEncrypted\x12\x1e\n" +
 	"\n" +
 	"ciphertext\x18\x01 \x01(\tR\n" +
@@ -5029,7 +5360,7 @@ func file_actors_feature_messages_messages_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_feature_messages_messages_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_actors_feature_messages_messages_proto_msgTypes = make([]protoimpl.MessageInfo, 67)
+var file_actors_feature_messages_messages_proto_msgTypes = make([]protoimpl.MessageInfo, 70)
 var file_actors_feature_messages_messages_proto_goTypes = []any{
 	(Readers_Kind)(0),                // 0: kith.v1.Readers.Kind
 	(Generated_Ending)(0),            // 1: kith.v1.Generated.Ending
@@ -5071,136 +5402,143 @@ var file_actors_feature_messages_messages_proto_goTypes = []any{
 	(*HistoryRequest)(nil),           // 37: kith.v1.HistoryRequest
 	(*HistoryResponse)(nil),          // 38: kith.v1.HistoryResponse
 	(*Content)(nil),                  // 39: kith.v1.Content
-	(*Encrypted)(nil),                // 40: kith.v1.Encrypted
-	(*Text)(nil),                     // 41: kith.v1.Text
-	(*TextEntity)(nil),               // 42: kith.v1.TextEntity
-	(*Media)(nil),                    // 43: kith.v1.Media
-	(*Image)(nil),                    // 44: kith.v1.Image
-	(*Voice)(nil),                    // 45: kith.v1.Voice
-	(*Video)(nil),                    // 46: kith.v1.Video
-	(*Album)(nil),                    // 47: kith.v1.Album
-	(*Post)(nil),                     // 48: kith.v1.Post
-	(*SharedPost)(nil),               // 49: kith.v1.SharedPost
-	(*File)(nil),                     // 50: kith.v1.File
-	(*AudioTags)(nil),                // 51: kith.v1.AudioTags
-	(*Sticker)(nil),                  // 52: kith.v1.Sticker
-	(*Link)(nil),                     // 53: kith.v1.Link
-	(*Location)(nil),                 // 54: kith.v1.Location
-	(*LiveLocation)(nil),             // 55: kith.v1.LiveLocation
-	(*Contact)(nil),                  // 56: kith.v1.Contact
-	(*Custom)(nil),                   // 57: kith.v1.Custom
-	(*Forwarded)(nil),                // 58: kith.v1.Forwarded
-	(*MessageSent)(nil),              // 59: kith.v1.MessageSent
-	(*Generated)(nil),                // 60: kith.v1.Generated
-	(*ForwardedCopies)(nil),          // 61: kith.v1.ForwardedCopies
-	(*ForwardedCopy)(nil),            // 62: kith.v1.ForwardedCopy
-	(*ForwardedFrom)(nil),            // 63: kith.v1.ForwardedFrom
-	(*ForwardingEnded)(nil),          // 64: kith.v1.ForwardingEnded
-	(*MessageEdited)(nil),            // 65: kith.v1.MessageEdited
-	(*MessageRevoked)(nil),           // 66: kith.v1.MessageRevoked
-	(*MessagesExpired)(nil),          // 67: kith.v1.MessagesExpired
-	(*Album_Item)(nil),               // 68: kith.v1.Album.Item
-	(*ReplyMarkup)(nil),              // 69: kith.v1.ReplyMarkup
-	(*Event)(nil),                    // 70: kith.v1.Event
+	(*Invoice)(nil),                  // 40: kith.v1.Invoice
+	(*LabeledPrice)(nil),             // 41: kith.v1.LabeledPrice
+	(*PaymentReceipt)(nil),           // 42: kith.v1.PaymentReceipt
+	(*Encrypted)(nil),                // 43: kith.v1.Encrypted
+	(*Text)(nil),                     // 44: kith.v1.Text
+	(*TextEntity)(nil),               // 45: kith.v1.TextEntity
+	(*Media)(nil),                    // 46: kith.v1.Media
+	(*Image)(nil),                    // 47: kith.v1.Image
+	(*Voice)(nil),                    // 48: kith.v1.Voice
+	(*Video)(nil),                    // 49: kith.v1.Video
+	(*Album)(nil),                    // 50: kith.v1.Album
+	(*Post)(nil),                     // 51: kith.v1.Post
+	(*SharedPost)(nil),               // 52: kith.v1.SharedPost
+	(*File)(nil),                     // 53: kith.v1.File
+	(*AudioTags)(nil),                // 54: kith.v1.AudioTags
+	(*Sticker)(nil),                  // 55: kith.v1.Sticker
+	(*Link)(nil),                     // 56: kith.v1.Link
+	(*Location)(nil),                 // 57: kith.v1.Location
+	(*LiveLocation)(nil),             // 58: kith.v1.LiveLocation
+	(*Contact)(nil),                  // 59: kith.v1.Contact
+	(*Custom)(nil),                   // 60: kith.v1.Custom
+	(*Forwarded)(nil),                // 61: kith.v1.Forwarded
+	(*MessageSent)(nil),              // 62: kith.v1.MessageSent
+	(*Generated)(nil),                // 63: kith.v1.Generated
+	(*ForwardedCopies)(nil),          // 64: kith.v1.ForwardedCopies
+	(*ForwardedCopy)(nil),            // 65: kith.v1.ForwardedCopy
+	(*ForwardedFrom)(nil),            // 66: kith.v1.ForwardedFrom
+	(*ForwardingEnded)(nil),          // 67: kith.v1.ForwardingEnded
+	(*MessageEdited)(nil),            // 68: kith.v1.MessageEdited
+	(*MessageRevoked)(nil),           // 69: kith.v1.MessageRevoked
+	(*MessagesExpired)(nil),          // 70: kith.v1.MessagesExpired
+	(*Album_Item)(nil),               // 71: kith.v1.Album.Item
+	(*ReplyMarkup)(nil),              // 72: kith.v1.ReplyMarkup
+	(*Event)(nil),                    // 73: kith.v1.Event
 }
 var file_actors_feature_messages_messages_proto_depIdxs = []int32{
 	39, // 0: kith.v1.SendRequest.content:type_name -> kith.v1.Content
 	7,  // 1: kith.v1.SendRequest.reply:type_name -> kith.v1.Reply
 	4,  // 2: kith.v1.SendRequest.readers:type_name -> kith.v1.Readers
 	5,  // 3: kith.v1.SendRequest.file_source:type_name -> kith.v1.FileSource
-	69, // 4: kith.v1.SendRequest.markup:type_name -> kith.v1.ReplyMarkup
+	72, // 4: kith.v1.SendRequest.markup:type_name -> kith.v1.ReplyMarkup
 	3,  // 5: kith.v1.SendRequest.via:type_name -> kith.v1.ViaBot
-	69, // 6: kith.v1.ViaBot.markup:type_name -> kith.v1.ReplyMarkup
+	72, // 6: kith.v1.ViaBot.markup:type_name -> kith.v1.ReplyMarkup
 	0,  // 7: kith.v1.Readers.kind:type_name -> kith.v1.Readers.Kind
 	12, // 8: kith.v1.ReadForForwardResponse.messages:type_name -> kith.v1.ForwardedMessage
 	39, // 9: kith.v1.ForwardedMessage.content:type_name -> kith.v1.Content
-	58, // 10: kith.v1.ForwardedMessage.forwarded:type_name -> kith.v1.Forwarded
-	60, // 11: kith.v1.ForwardedMessage.generated:type_name -> kith.v1.Generated
-	62, // 12: kith.v1.RecordCopiesRequest.copies:type_name -> kith.v1.ForwardedCopy
+	61, // 10: kith.v1.ForwardedMessage.forwarded:type_name -> kith.v1.Forwarded
+	63, // 11: kith.v1.ForwardedMessage.generated:type_name -> kith.v1.Generated
+	65, // 12: kith.v1.RecordCopiesRequest.copies:type_name -> kith.v1.ForwardedCopy
 	39, // 13: kith.v1.EditRequest.content:type_name -> kith.v1.Content
-	69, // 14: kith.v1.EditRequest.markup:type_name -> kith.v1.ReplyMarkup
-	70, // 15: kith.v1.HistoryResponse.events:type_name -> kith.v1.Event
-	41, // 16: kith.v1.Content.text:type_name -> kith.v1.Text
-	44, // 17: kith.v1.Content.image:type_name -> kith.v1.Image
-	45, // 18: kith.v1.Content.voice:type_name -> kith.v1.Voice
-	46, // 19: kith.v1.Content.video:type_name -> kith.v1.Video
-	50, // 20: kith.v1.Content.file:type_name -> kith.v1.File
-	52, // 21: kith.v1.Content.sticker:type_name -> kith.v1.Sticker
-	53, // 22: kith.v1.Content.link:type_name -> kith.v1.Link
-	54, // 23: kith.v1.Content.location:type_name -> kith.v1.Location
-	56, // 24: kith.v1.Content.contact:type_name -> kith.v1.Contact
-	57, // 25: kith.v1.Content.custom:type_name -> kith.v1.Custom
-	47, // 26: kith.v1.Content.album:type_name -> kith.v1.Album
-	55, // 27: kith.v1.Content.live:type_name -> kith.v1.LiveLocation
-	48, // 28: kith.v1.Content.post:type_name -> kith.v1.Post
-	49, // 29: kith.v1.Content.shared_post:type_name -> kith.v1.SharedPost
-	40, // 30: kith.v1.Content.encrypted:type_name -> kith.v1.Encrypted
-	42, // 31: kith.v1.Text.entities:type_name -> kith.v1.TextEntity
-	53, // 32: kith.v1.Text.preview:type_name -> kith.v1.Link
-	43, // 33: kith.v1.Image.media:type_name -> kith.v1.Media
-	42, // 34: kith.v1.Image.caption_entities:type_name -> kith.v1.TextEntity
-	43, // 35: kith.v1.Voice.media:type_name -> kith.v1.Media
-	42, // 36: kith.v1.Voice.caption_entities:type_name -> kith.v1.TextEntity
-	43, // 37: kith.v1.Video.media:type_name -> kith.v1.Media
-	44, // 38: kith.v1.Video.poster:type_name -> kith.v1.Image
-	42, // 39: kith.v1.Video.caption_entities:type_name -> kith.v1.TextEntity
-	68, // 40: kith.v1.Album.items:type_name -> kith.v1.Album.Item
-	42, // 41: kith.v1.Album.caption_entities:type_name -> kith.v1.TextEntity
-	41, // 42: kith.v1.Post.text:type_name -> kith.v1.Text
-	68, // 43: kith.v1.Post.items:type_name -> kith.v1.Album.Item
-	53, // 44: kith.v1.Post.link:type_name -> kith.v1.Link
-	43, // 45: kith.v1.File.media:type_name -> kith.v1.Media
-	42, // 46: kith.v1.File.caption_entities:type_name -> kith.v1.TextEntity
-	51, // 47: kith.v1.File.audio:type_name -> kith.v1.AudioTags
-	43, // 48: kith.v1.Sticker.media:type_name -> kith.v1.Media
-	43, // 49: kith.v1.Link.media:type_name -> kith.v1.Media
-	39, // 50: kith.v1.MessageSent.content:type_name -> kith.v1.Content
-	59, // 51: kith.v1.MessageSent.replied:type_name -> kith.v1.MessageSent
-	58, // 52: kith.v1.MessageSent.forwarded:type_name -> kith.v1.Forwarded
-	60, // 53: kith.v1.MessageSent.generated:type_name -> kith.v1.Generated
-	69, // 54: kith.v1.MessageSent.markup:type_name -> kith.v1.ReplyMarkup
-	1,  // 55: kith.v1.Generated.ending:type_name -> kith.v1.Generated.Ending
-	62, // 56: kith.v1.ForwardedCopies.copies:type_name -> kith.v1.ForwardedCopy
-	59, // 57: kith.v1.MessageEdited.message:type_name -> kith.v1.MessageSent
-	44, // 58: kith.v1.Album.Item.image:type_name -> kith.v1.Image
-	46, // 59: kith.v1.Album.Item.video:type_name -> kith.v1.Video
-	2,  // 60: kith.v1.Messages.Send:input_type -> kith.v1.SendRequest
-	25, // 61: kith.v1.Messages.Edit:input_type -> kith.v1.EditRequest
-	27, // 62: kith.v1.Messages.Revoke:input_type -> kith.v1.RevokeRequest
-	31, // 63: kith.v1.Messages.Delete:input_type -> kith.v1.DeleteRequest
-	33, // 64: kith.v1.Messages.ClearHistory:input_type -> kith.v1.ClearHistoryRequest
-	35, // 65: kith.v1.Messages.EraseClearedPage:input_type -> kith.v1.EraseClearedPageRequest
-	8,  // 66: kith.v1.Messages.Forward:input_type -> kith.v1.ForwardRequest
-	10, // 67: kith.v1.Messages.ReadForForward:input_type -> kith.v1.ReadForForwardRequest
-	13, // 68: kith.v1.Messages.IsProtected:input_type -> kith.v1.IsProtectedRequest
-	15, // 69: kith.v1.Messages.MayAttribute:input_type -> kith.v1.MayAttributeRequest
-	17, // 70: kith.v1.Messages.RecordCopies:input_type -> kith.v1.RecordCopiesRequest
-	19, // 71: kith.v1.Messages.RevokeCopies:input_type -> kith.v1.RevokeCopiesRequest
-	21, // 72: kith.v1.Messages.RevokeCopiesPage:input_type -> kith.v1.RevokeCopiesPageRequest
-	23, // 73: kith.v1.Messages.EraseCopiesPage:input_type -> kith.v1.EraseCopiesPageRequest
-	29, // 74: kith.v1.Messages.Limits:input_type -> kith.v1.MessageLimitsRequest
-	37, // 75: kith.v1.Messages.History:input_type -> kith.v1.HistoryRequest
-	6,  // 76: kith.v1.Messages.Send:output_type -> kith.v1.SendResponse
-	26, // 77: kith.v1.Messages.Edit:output_type -> kith.v1.EditResponse
-	28, // 78: kith.v1.Messages.Revoke:output_type -> kith.v1.RevokeResponse
-	32, // 79: kith.v1.Messages.Delete:output_type -> kith.v1.DeleteResponse
-	34, // 80: kith.v1.Messages.ClearHistory:output_type -> kith.v1.ClearHistoryResponse
-	36, // 81: kith.v1.Messages.EraseClearedPage:output_type -> kith.v1.EraseClearedPageResponse
-	9,  // 82: kith.v1.Messages.Forward:output_type -> kith.v1.ForwardResponse
-	11, // 83: kith.v1.Messages.ReadForForward:output_type -> kith.v1.ReadForForwardResponse
-	14, // 84: kith.v1.Messages.IsProtected:output_type -> kith.v1.IsProtectedResponse
-	16, // 85: kith.v1.Messages.MayAttribute:output_type -> kith.v1.MayAttributeResponse
-	18, // 86: kith.v1.Messages.RecordCopies:output_type -> kith.v1.RecordCopiesResponse
-	20, // 87: kith.v1.Messages.RevokeCopies:output_type -> kith.v1.RevokeCopiesResponse
-	22, // 88: kith.v1.Messages.RevokeCopiesPage:output_type -> kith.v1.RevokeCopiesPageResponse
-	24, // 89: kith.v1.Messages.EraseCopiesPage:output_type -> kith.v1.EraseCopiesPageResponse
-	30, // 90: kith.v1.Messages.Limits:output_type -> kith.v1.MessageLimitsResponse
-	38, // 91: kith.v1.Messages.History:output_type -> kith.v1.HistoryResponse
-	76, // [76:92] is the sub-list for method output_type
-	60, // [60:76] is the sub-list for method input_type
-	60, // [60:60] is the sub-list for extension type_name
-	60, // [60:60] is the sub-list for extension extendee
-	0,  // [0:60] is the sub-list for field type_name
+	72, // 14: kith.v1.EditRequest.markup:type_name -> kith.v1.ReplyMarkup
+	73, // 15: kith.v1.HistoryResponse.events:type_name -> kith.v1.Event
+	44, // 16: kith.v1.Content.text:type_name -> kith.v1.Text
+	47, // 17: kith.v1.Content.image:type_name -> kith.v1.Image
+	48, // 18: kith.v1.Content.voice:type_name -> kith.v1.Voice
+	49, // 19: kith.v1.Content.video:type_name -> kith.v1.Video
+	53, // 20: kith.v1.Content.file:type_name -> kith.v1.File
+	55, // 21: kith.v1.Content.sticker:type_name -> kith.v1.Sticker
+	56, // 22: kith.v1.Content.link:type_name -> kith.v1.Link
+	57, // 23: kith.v1.Content.location:type_name -> kith.v1.Location
+	59, // 24: kith.v1.Content.contact:type_name -> kith.v1.Contact
+	60, // 25: kith.v1.Content.custom:type_name -> kith.v1.Custom
+	50, // 26: kith.v1.Content.album:type_name -> kith.v1.Album
+	58, // 27: kith.v1.Content.live:type_name -> kith.v1.LiveLocation
+	51, // 28: kith.v1.Content.post:type_name -> kith.v1.Post
+	52, // 29: kith.v1.Content.shared_post:type_name -> kith.v1.SharedPost
+	43, // 30: kith.v1.Content.encrypted:type_name -> kith.v1.Encrypted
+	40, // 31: kith.v1.Content.invoice:type_name -> kith.v1.Invoice
+	42, // 32: kith.v1.Content.payment_receipt:type_name -> kith.v1.PaymentReceipt
+	47, // 33: kith.v1.Invoice.photo:type_name -> kith.v1.Image
+	41, // 34: kith.v1.Invoice.prices:type_name -> kith.v1.LabeledPrice
+	45, // 35: kith.v1.Text.entities:type_name -> kith.v1.TextEntity
+	56, // 36: kith.v1.Text.preview:type_name -> kith.v1.Link
+	46, // 37: kith.v1.Image.media:type_name -> kith.v1.Media
+	45, // 38: kith.v1.Image.caption_entities:type_name -> kith.v1.TextEntity
+	46, // 39: kith.v1.Voice.media:type_name -> kith.v1.Media
+	45, // 40: kith.v1.Voice.caption_entities:type_name -> kith.v1.TextEntity
+	46, // 41: kith.v1.Video.media:type_name -> kith.v1.Media
+	47, // 42: kith.v1.Video.poster:type_name -> kith.v1.Image
+	45, // 43: kith.v1.Video.caption_entities:type_name -> kith.v1.TextEntity
+	71, // 44: kith.v1.Album.items:type_name -> kith.v1.Album.Item
+	45, // 45: kith.v1.Album.caption_entities:type_name -> kith.v1.TextEntity
+	44, // 46: kith.v1.Post.text:type_name -> kith.v1.Text
+	71, // 47: kith.v1.Post.items:type_name -> kith.v1.Album.Item
+	56, // 48: kith.v1.Post.link:type_name -> kith.v1.Link
+	46, // 49: kith.v1.File.media:type_name -> kith.v1.Media
+	45, // 50: kith.v1.File.caption_entities:type_name -> kith.v1.TextEntity
+	54, // 51: kith.v1.File.audio:type_name -> kith.v1.AudioTags
+	46, // 52: kith.v1.Sticker.media:type_name -> kith.v1.Media
+	46, // 53: kith.v1.Link.media:type_name -> kith.v1.Media
+	39, // 54: kith.v1.MessageSent.content:type_name -> kith.v1.Content
+	62, // 55: kith.v1.MessageSent.replied:type_name -> kith.v1.MessageSent
+	61, // 56: kith.v1.MessageSent.forwarded:type_name -> kith.v1.Forwarded
+	63, // 57: kith.v1.MessageSent.generated:type_name -> kith.v1.Generated
+	72, // 58: kith.v1.MessageSent.markup:type_name -> kith.v1.ReplyMarkup
+	1,  // 59: kith.v1.Generated.ending:type_name -> kith.v1.Generated.Ending
+	65, // 60: kith.v1.ForwardedCopies.copies:type_name -> kith.v1.ForwardedCopy
+	62, // 61: kith.v1.MessageEdited.message:type_name -> kith.v1.MessageSent
+	47, // 62: kith.v1.Album.Item.image:type_name -> kith.v1.Image
+	49, // 63: kith.v1.Album.Item.video:type_name -> kith.v1.Video
+	2,  // 64: kith.v1.Messages.Send:input_type -> kith.v1.SendRequest
+	25, // 65: kith.v1.Messages.Edit:input_type -> kith.v1.EditRequest
+	27, // 66: kith.v1.Messages.Revoke:input_type -> kith.v1.RevokeRequest
+	31, // 67: kith.v1.Messages.Delete:input_type -> kith.v1.DeleteRequest
+	33, // 68: kith.v1.Messages.ClearHistory:input_type -> kith.v1.ClearHistoryRequest
+	35, // 69: kith.v1.Messages.EraseClearedPage:input_type -> kith.v1.EraseClearedPageRequest
+	8,  // 70: kith.v1.Messages.Forward:input_type -> kith.v1.ForwardRequest
+	10, // 71: kith.v1.Messages.ReadForForward:input_type -> kith.v1.ReadForForwardRequest
+	13, // 72: kith.v1.Messages.IsProtected:input_type -> kith.v1.IsProtectedRequest
+	15, // 73: kith.v1.Messages.MayAttribute:input_type -> kith.v1.MayAttributeRequest
+	17, // 74: kith.v1.Messages.RecordCopies:input_type -> kith.v1.RecordCopiesRequest
+	19, // 75: kith.v1.Messages.RevokeCopies:input_type -> kith.v1.RevokeCopiesRequest
+	21, // 76: kith.v1.Messages.RevokeCopiesPage:input_type -> kith.v1.RevokeCopiesPageRequest
+	23, // 77: kith.v1.Messages.EraseCopiesPage:input_type -> kith.v1.EraseCopiesPageRequest
+	29, // 78: kith.v1.Messages.Limits:input_type -> kith.v1.MessageLimitsRequest
+	37, // 79: kith.v1.Messages.History:input_type -> kith.v1.HistoryRequest
+	6,  // 80: kith.v1.Messages.Send:output_type -> kith.v1.SendResponse
+	26, // 81: kith.v1.Messages.Edit:output_type -> kith.v1.EditResponse
+	28, // 82: kith.v1.Messages.Revoke:output_type -> kith.v1.RevokeResponse
+	32, // 83: kith.v1.Messages.Delete:output_type -> kith.v1.DeleteResponse
+	34, // 84: kith.v1.Messages.ClearHistory:output_type -> kith.v1.ClearHistoryResponse
+	36, // 85: kith.v1.Messages.EraseClearedPage:output_type -> kith.v1.EraseClearedPageResponse
+	9,  // 86: kith.v1.Messages.Forward:output_type -> kith.v1.ForwardResponse
+	11, // 87: kith.v1.Messages.ReadForForward:output_type -> kith.v1.ReadForForwardResponse
+	14, // 88: kith.v1.Messages.IsProtected:output_type -> kith.v1.IsProtectedResponse
+	16, // 89: kith.v1.Messages.MayAttribute:output_type -> kith.v1.MayAttributeResponse
+	18, // 90: kith.v1.Messages.RecordCopies:output_type -> kith.v1.RecordCopiesResponse
+	20, // 91: kith.v1.Messages.RevokeCopies:output_type -> kith.v1.RevokeCopiesResponse
+	22, // 92: kith.v1.Messages.RevokeCopiesPage:output_type -> kith.v1.RevokeCopiesPageResponse
+	24, // 93: kith.v1.Messages.EraseCopiesPage:output_type -> kith.v1.EraseCopiesPageResponse
+	30, // 94: kith.v1.Messages.Limits:output_type -> kith.v1.MessageLimitsResponse
+	38, // 95: kith.v1.Messages.History:output_type -> kith.v1.HistoryResponse
+	80, // [80:96] is the sub-list for method output_type
+	64, // [64:80] is the sub-list for method input_type
+	64, // [64:64] is the sub-list for extension type_name
+	64, // [64:64] is the sub-list for extension extendee
+	0,  // [0:64] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_messages_messages_proto_init() }
@@ -5233,8 +5571,10 @@ func file_actors_feature_messages_messages_proto_init() {
 		(*Content_Post)(nil),
 		(*Content_SharedPost)(nil),
 		(*Content_Encrypted)(nil),
+		(*Content_Invoice)(nil),
+		(*Content_PaymentReceipt)(nil),
 	}
-	file_actors_feature_messages_messages_proto_msgTypes[66].OneofWrappers = []any{
+	file_actors_feature_messages_messages_proto_msgTypes[69].OneofWrappers = []any{
 		(*Album_Item_Image)(nil),
 		(*Album_Item_Video)(nil),
 	}
@@ -5244,7 +5584,7 @@ func file_actors_feature_messages_messages_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_messages_messages_proto_rawDesc), len(file_actors_feature_messages_messages_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   67,
+			NumMessages:   70,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

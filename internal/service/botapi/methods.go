@@ -75,6 +75,9 @@ func listMethods() []*method {
 		newMethod("sendMessageDraft", sendMessageDraft),
 
 		// Payments.
+		newMethod("sendInvoice", sendInvoice),
+		newMethod("answerShippingQuery", answerShippingQuery),
+		newMethod("answerPreCheckoutQuery", answerPreCheckoutQuery),
 	}
 }
 

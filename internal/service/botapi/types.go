@@ -23,6 +23,8 @@ type Update struct {
 	InlineQuery *InlineQuery `json:"inline_query,omitempty"`
 
 	// Payments.
+	ShippingQuery    *ShippingQuery    `json:"shipping_query,omitempty"`
+	PreCheckoutQuery *PreCheckoutQuery `json:"pre_checkout_query,omitempty"`
 }
 
 // A User is a person or a bot.
@@ -88,6 +90,8 @@ type Message struct {
 	Poll            *Poll           `json:"poll,omitempty"`
 
 	// Payments.
+	Invoice           *Invoice           `json:"invoice,omitempty"`
+	SuccessfulPayment *SuccessfulPayment `json:"successful_payment,omitempty"`
 }
 
 // A MessageOrigin describes the original of a forwarded message.
