@@ -25,6 +25,12 @@ export async function showBots(folder, views) {
     await click('/keyboard');
     await ann.log.getByRole('button', { name: 'Lighthouse' }).click();
     await capture('keyboards', 'Copy times');
+    await ann.field.fill('@ferry_bot ');
+    await capture('inline-warning', 'Everything you type');
+    await click('Allow');
+    await page.getByRole('list', { name: 'Results from' }).waitFor();
+    await capture('inline-results', 'Lighthouse');
+    await ann.field.clear();
     await click('Bot commands');
     await capture('commands', 'Remove the shortcuts');
     await page.getByRole('heading', { name: 'Ferry Times' }).click();

@@ -9,14 +9,13 @@ import (
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
-	"kith/actors/user"
 )
 
 // sealInlineToken sets a token's bot and expiry, and encrypts it for one user. Any node can then serve the
 // result without state. A signature would not suffice, because a bot's URLs can contain its secrets.
 func (r *request) sealInlineToken(to entity.Ref, token *pb.InlineToken) []byte {
 	token.Bot, token.ExpiresAt = r.bot.caller.Number, time.Now().Add(conversation.InlineResultTTL).UnixMilli()
-	plain, _ := token.MarshalVT() // It fails only for invalid UTF-8, which the parameter decoder rejects.
+	plain, _ := token.MarshalVT() // Encoding valid UTF-8 and numbers cannot fail.
 	return r.inlineCipher(to).Seal(nil, nil, plain, nil)
 }
 
@@ -29,7 +28,7 @@ func (s *Service) openInlineToken(from entity.Caller, sealed []byte) (*request, 
 	}
 	b, err := s.loadBot(entity.Ref{Tenant: from.Tenant, Kind: pb.Kind_USER, ID: token.Bot})
 	if err != nil {
-		return nil, nil, replaceAPIError(err, user.ErrBotNotFound)
+		return nil, nil, replaceAPIError(err, conversation.ErrInlineResultExpired)
 	}
 	return s.newRequest(s.ctx, b), token, nil
 }

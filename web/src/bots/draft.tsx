@@ -31,7 +31,7 @@ export function BotDraft({ dialog: d, rows }: { dialog: Dialog; rows: readonly M
   const { text, after_seq = 0 } = draft.value;
   if (rows.some((m) => m.by === d.peer && m.seq > after_seq)) return null;
   return (
-    <li class="turn" aria-busy="true">
+    <li class="turn alone" aria-busy="true">
       <div class="says">
         <div class="bubble">
           {text?.text ? <MessageText said={text} /> : <span class="words soft">{strings.thinking}</span>}

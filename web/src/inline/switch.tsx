@@ -28,7 +28,7 @@ export function switchInline(conversation: number, botId: string, button: Keyboa
       <ul class="rows people scroll" {...rovingTabIndex}>
         {usable.map((d) => (
           <li key={d.conversation_id}>
-            <button data-item tabIndex={-1} onClick={() => choose(d.conversation_id!)}>
+            <button class="wide" data-item tabIndex={-1} onClick={() => choose(d.conversation_id!)}>
               <ChatAvatar dialog={d} size={36} />
               <b class="grow cut" dir="auto">
                 {titleOf(d)}
