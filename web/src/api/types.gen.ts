@@ -1355,6 +1355,32 @@ export interface Methods {
   'Pages.Followers': [ListFollowersRequest, ListFollowersResponse];
   /** Followed lists the users that a user follows. The privacy rules of Followers apply. */
   'Pages.Followed': [ListFollowedRequest, ListFollowedResponse];
+  /** Form returns an invoice with its payment provider and the caller's saved details. */
+  'Payments.Form': [PaymentFormRequest, PaymentFormResponse];
+  /**
+   * Begin creates an order, and cancels the caller's unpaid order for the same invoice. If a payment for the
+   * invoice is already in progress, it returns that order instead. For a flexible invoice, it sends the
+   * address to the bot, which has 10 seconds to offer shipping options.
+   */
+  'Payments.Begin': [BeginPaymentRequest, BeginPaymentResponse];
+  /**
+   * Checkout returns the provider's page for an order that is READY. The page is valid for 30 minutes, and
+   * a retry returns the same page.
+   */
+  'Payments.Checkout': [PaymentCheckoutRequest, PaymentCheckoutResponse];
+  /** GetOrder returns one of the caller's orders. An order is deleted 24 hours after it ends. */
+  'Payments.GetOrder': [GetPaymentOrderRequest, GetPaymentOrderResponse];
+  /** Saved returns the caller's saved details, and the providers that may store their cards. */
+  'Payments.Saved': [SavedPaymentDataRequest, SavedPaymentDataResponse];
+  /**
+   * Forget deletes the caller's saved details, cancels their unpaid orders, and asks each provider to delete
+   * their cards. Saved shows the progress.
+   */
+  'Payments.Forget': [ForgetPaymentDataRequest, ForgetPaymentDataResponse];
+  /** SetProvider connects the caller's bot to a Stripe account. An empty key disconnects it. */
+  'Payments.SetProvider': [SetPaymentProviderRequest, PaymentProviderInfo];
+  /** GetProvider returns the payment settings of the caller's bot, without its secrets. */
+  'Payments.GetProvider': [GetPaymentProviderRequest, PaymentProviderInfo];
   /**
    * Pin pins a message and emits Pinned. The caller needs the PIN right, which both users of a direct
    * conversation have. Pinning a message again has no effect. It fails with `too_many_pins` beyond
@@ -2114,6 +2140,10 @@ export type Query =
   | 'Pages.Requests'
   | 'Pages.Followers'
   | 'Pages.Followed'
+  | 'Payments.Form'
+  | 'Payments.GetOrder'
+  | 'Payments.Saved'
+  | 'Payments.GetProvider'
   | 'Pins.List'
   | 'Places.Get'
   | 'Places.Around'
@@ -2277,6 +2307,7 @@ export interface Events {
   NearbyFiltersChanged: NearbyFiltersChanged;
   PageOpened: PageOpened;
   FollowersChanged: FollowersChanged;
+  PaymentJobDue: PaymentJobDue;
   Pinned: Pinned;
   Unpinned: Unpinned;
   PlaceChanged: PlaceChanged;
@@ -2927,7 +2958,7 @@ export interface HistoryResponse {
  * unchanged.
  */
 export interface Content {
-  // At most one of the next 15 fields is set.
+  // At most one of the next 17 fields is set.
   text?: Text;
   image?: Image;
   voice?: Voice;
@@ -2943,6 +2974,53 @@ export interface Content {
   post?: Post;
   shared_post?: SharedPost;
   encrypted?: Encrypted;
+  invoice?: Invoice;
+  payment_receipt?: PaymentReceipt;
+}
+
+/** An Invoice offers a product. Only bots can send it, and it cannot be edited or forwarded. See Payments. */
+export interface Invoice {
+  /** The seller. */
+  bot_id?: string;
+  /** 1 to 32 characters. */
+  title?: string;
+  /** 1 to 255 characters. */
+  description?: string;
+  photo?: Image;
+  /** An ISO 4217 code, such as "USD". */
+  currency?: string;
+  prices?: LabeledPrice[];
+  /** Whether the seller's provider is in test mode, so that no money moves. */
+  test?: boolean;
+  need_name?: boolean;
+  need_phone_number?: boolean;
+  need_email?: boolean;
+  need_shipping_address?: boolean;
+  /** Whether the bot offers shipping options for the buyer's address. */
+  flexible?: boolean;
+  send_email_to_provider?: boolean;
+  start_parameter?: string;
+  /** The bot's own reference, encrypted. */
+  sealed_payload?: string;
+}
+
+/** A LabeledPrice is a part of a total. */
+export interface LabeledPrice {
+  label?: string;
+  /** In the currency's minor units, such as cents. A discount is negative. */
+  amount?: number;
+}
+
+/**
+ * A PaymentReceipt confirms a payment in the buyer's chat with the bot. Only the server can send it. It has
+ * no amount, because the server keeps no transaction history.
+ */
+export interface PaymentReceipt {
+  /** The invoice's title. */
+  title?: string;
+  /** The seller knows the payment by this ID. */
+  order_id?: string;
+  test?: boolean;
 }
 
 /** Encrypted is the only content of an end-to-end encrypted conversation. See the encryption guide. */
@@ -9668,6 +9746,177 @@ export interface PendingFollower {
   /** Unix milliseconds. */
   at?: number;
 }
+
+/** OrderInfo contains the details that a buyer gives to a seller. Each has up to 128 characters. */
+export interface OrderInfo {
+  name?: string;
+  /** With the country code. */
+  phone_number?: string;
+  email?: string;
+  shipping_address?: ShippingAddress;
+}
+
+/** A ShippingAddress requires a country, a city and the first street line. */
+export interface ShippingAddress {
+  /** ISO 3166-1 alpha-2, such as "DE". */
+  country_code?: string;
+  state?: string;
+  city?: string;
+  street_line1?: string;
+  street_line2?: string;
+  post_code?: string;
+}
+
+/** A ShippingOption is a delivery method, whose prices are added to the invoice's. */
+export interface ShippingOption {
+  id?: string;
+  title?: string;
+  prices?: LabeledPrice[];
+}
+
+export type OrderState =
+  | 'STATE_UNSPECIFIED'
+  /** The bot is choosing shipping options. */
+  | 'AWAITING_SHIPPING'
+  /** The buyer can call Checkout. */
+  | 'READY'
+  /** The provider's page is open. */
+  | 'AWAITING_PAYMENT'
+  /** The amount is on hold, and the bot is checking the order. */
+  | 'AWAITING_APPROVAL'
+  | 'CAPTURING'
+  | 'CANCELING'
+  | 'PAID'
+  | 'FAILED';
+
+/** A Failure explains CANCELING and FAILED. The buyer is not charged, except possibly for RESULT_UNKNOWN. */
+export type OrderFailure =
+  | 'FAILURE_UNSPECIFIED'
+  /** The order expired or was replaced. */
+  | 'ABANDONED'
+  /** See `error_message`. */
+  | 'BOT_DECLINED'
+  | 'BOT_TIMEOUT'
+  /** The provider canceled the payment, or reported another amount. */
+  | 'PAYMENT_FAILED'
+  /** The provider was unreachable for a week, or reported an unexpected charge. */
+  | 'RESULT_UNKNOWN';
+
+/** An Order is one attempt to pay an invoice. */
+export interface Order {
+  order_id?: string;
+  state?: OrderState;
+  failure?: OrderFailure;
+  /** The bot's explanation. */
+  error_message?: string;
+  shipping_options?: ShippingOption[];
+  shipping_option_id?: string;
+  /** The provider's page, in AWAITING_PAYMENT. */
+  url?: string;
+}
+
+export interface PaymentFormRequest {
+  conversation_id?: number;
+  seq?: number;
+}
+
+export interface PaymentFormResponse {
+  invoice?: Invoice;
+  /** The provider's name. */
+  provider?: string;
+  saved_info?: OrderInfo;
+  /** The caller's latest order for this invoice that has not failed. */
+  last_order?: Order;
+}
+
+export interface BeginPaymentRequest {
+  conversation_id?: number;
+  seq?: number;
+  /** The details that the invoice needs. Only the seller receives them. Card numbers are rejected. */
+  order_info?: OrderInfo;
+  /** Save the details for later orders, and let the provider offer to save the card. */
+  save?: boolean;
+}
+
+export interface BeginPaymentResponse {
+  order?: Order;
+}
+
+export interface PaymentCheckoutRequest {
+  order_id?: string;
+  /** Required if the order has shipping options. */
+  shipping_option_id?: string;
+}
+
+export interface PaymentCheckoutResponse {
+  url?: string;
+}
+
+export interface GetPaymentOrderRequest {
+  order_id?: string;
+}
+
+export interface GetPaymentOrderResponse {
+  order?: Order;
+}
+
+export type SavedPaymentDataRequest = Record<string, never>;
+
+/** A Provider is one seller's account at a payment provider. */
+export interface SavedPaymentDataResponseProvider {
+  name?: string;
+  bot_id?: string;
+  status?: PaymentCustomerStatus;
+}
+
+export interface SavedPaymentDataResponse {
+  order_info?: OrderInfo;
+  /** The result of a deletion is listed for a week. */
+  providers?: SavedPaymentDataResponseProvider[];
+}
+
+export type ForgetPaymentDataRequest = Record<string, never>;
+
+export type ForgetPaymentDataResponse = Record<string, never>;
+
+export interface SetPaymentProviderRequest {
+  bot_id: string;
+  /** A restricted or secret API key. */
+  key?: string;
+  /** The signing secret of the webhook endpoint. Without it, payments are detected only by polling. */
+  webhook_secret?: string;
+}
+
+export interface GetPaymentProviderRequest {
+  bot_id: string;
+}
+
+/** PaymentProviderInfo describes how a bot accepts payments. */
+export interface PaymentProviderInfo {
+  /** Whether the server allows payments. */
+  enabled?: boolean;
+  /** Whether the bot has its own key. */
+  connected?: boolean;
+  /** The `provider_token` for sendInvoice, or empty if the bot cannot sell. */
+  token?: string;
+  test?: boolean;
+  /** The path on this server that receives the provider's events. */
+  webhook_path?: string;
+}
+
+/** PaymentJobDue tells the server to contact a provider about an order or a customer. Clients never receive it. */
+export interface PaymentJobDue {
+  order_id?: string;
+  customer?: number;
+}
+
+export type PaymentCustomerStatus =
+  | 'STATUS_UNSPECIFIED'
+  | 'SAVED'
+  | 'DELETING'
+  | 'DELETED'
+  /** The provider did not confirm the deletion within a week. */
+  | 'DELETION_FAILED';
 
 export interface PinRequest {
   conversation_id: number;
