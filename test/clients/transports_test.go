@@ -502,7 +502,7 @@ func TestTransports_CoverEveryConversationMethod(t *testing.T) {
 		tried[trial.method] = true
 	}
 	for name, fields := range listed {
-		httpOnly := name == "Mailbox.Send" // test/server checks its access.
+		httpOnly := name == "Mailbox.Send" || name == "Inline.Query" // Their own tests check access.
 		if slices.Contains(fields, "conversation_id") && !tried[name] && !httpOnly {
 			t.Errorf("%s names a conversation, and nobody tries who may call it", name)
 		}
