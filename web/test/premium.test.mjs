@@ -59,7 +59,7 @@ browserTest('sponsored: an operator enters a campaign, which a channel with its 
   const context = await shared.context();
   const page = await context.newPage();
   await page.goto(fixture.server.runCommand('console'));
-  await page.getByRole('link', { name: 'Sponsored messages' }).click();
+  await page.getByRole('link', { name: 'Campaigns' }).click();
   await press(page, 'New campaign');
   const tomorrow = new Date(Date.now() + 86_400_000).toISOString().slice(0, 10);
   for (const [label, value] of Object.entries({

@@ -11,12 +11,28 @@ interface CampaignItem {
   id: number;
   status: string;
   campaign: {
-    advertiser: string; text: string; url: string; starts_at?: number; ends_at: number; topics?: string[]; language?: string;
-    locations?: string[]; excluded_locations?: string[]; by_interest?: boolean; audience_only?: boolean;
+    advertiser: string;
+    text: string;
+    url: string;
+    starts_at?: number;
+    ends_at: number;
+    topics?: string[];
+    language?: string;
+    locations?: string[];
+    excluded_locations?: string[];
+    by_interest?: boolean;
+    audience_only?: boolean;
   };
 }
-interface ListCampaignsResponse { items?: CampaignItem[]; min_subscribers?: number; targeting?: boolean }
-interface CampaignStatsResponse { days?: { date: string; counts?: { views?: number; clicks?: number; reports?: number } }[]; min_count: number }
+interface ListCampaignsResponse {
+  items?: CampaignItem[];
+  min_subscribers?: number;
+  targeting?: boolean;
+}
+interface CampaignStatsResponse {
+  days?: { date: string; counts?: { views?: number; clicks?: number; reports?: number } }[];
+  min_count: number;
+}
 
 const statuses: Record<string, string> = {
   RUNNING: 'Running',
@@ -45,7 +61,7 @@ export function Campaigns() {
     : 'Sponsored messages are off. To turn them on, set policy.sponsored_messages.';
   return (
     <Page
-      title="Sponsored messages"
+      title="Campaigns"
       says={query.answer && summary}
       tools={
         min_subscribers && (

@@ -38,7 +38,7 @@ const places: NavItem[] = [
   { path: 'deadletters', name: 'Dead letters', icon: 'letter', All: DeadLetters },
   { path: 'webhooks', name: 'Webhooks', icon: 'hook', All: Webhooks },
   { path: 'diagnostics', name: 'Crashes and usage', icon: 'warn', All: Diagnostics },
-  { path: 'campaigns', name: 'Sponsored messages', icon: 'megaphone', All: Campaigns, One: Campaign },
+  { path: 'campaigns', name: 'Campaigns', icon: 'megaphone', All: Campaigns, One: Campaign },
   { path: 'mailbox', name: 'Mailbox', icon: 'at', All: Mailbox },
   { path: 'tenants', name: 'Tenants', icon: 'tribes', All: Tenants, One: Tenant, under: 'System' },
   { path: 'storage', name: 'Storage', icon: 'store', All: Storage },

@@ -41,7 +41,7 @@ export async function offerHigherLimit({ reason = '' }: ApiError) {
   const upgrade = name && describeUpgrade(await call('Premium.Get', {}), name);
   if (!upgrade) return;
   lastError.value = '';
-  prompt(strings.limits[name]!, upgrade);
+  prompt(strings.limitReached, upgrade);
 }
 
 /** PremiumHint is like offerHigherLimit for a screen that already shows the limit. */

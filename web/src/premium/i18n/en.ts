@@ -17,6 +17,7 @@ export const en = {
   included: 'What’s included',
   insteadOf: (premium: string, standard: string) => `${premium} instead of ${standard}`,
   raises: (standard: string, premium: string) => `Premium raises your limit from ${standard} to ${premium}.`,
+  limitReached: 'Limit reached',
   required: 'This feature is part of Premium.',
   learnMore: 'About Premium',
   features: {

@@ -19,6 +19,7 @@ export const ru: Strings = {
   included: 'Что входит',
   insteadOf: (premium, standard) => `${premium} вместо ${standard}`,
   raises: (standard, premium) => `Premium увеличит ваш лимит с ${standard} до ${premium}.`,
+  limitReached: 'Лимит достигнут',
   required: 'Эта функция входит в Premium.',
   learnMore: 'Подробнее о Premium',
   features: {

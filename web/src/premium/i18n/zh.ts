@@ -19,6 +19,7 @@ export const zh: Strings = {
   included: '包含的权益',
   insteadOf: (premium, standard) => `从 ${standard} 提高到 ${premium}`,
   raises: (standard, premium) => `Premium 可将上限从 ${standard} 提高到 ${premium}。`,
+  limitReached: '已达上限',
   required: '此功能需要 Premium。',
   learnMore: '了解 Premium',
   features: {
