@@ -43,6 +43,7 @@ import './catchup.test.mjs';
 import './push.test.mjs';
 import './rights.test.mjs';
 import './rooms.test.mjs';
+import './bots-media.test.mjs';
 import './stickers.test.mjs';
 import './inline.test.mjs';
 import './text.test.mjs';
