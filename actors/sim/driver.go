@@ -260,7 +260,7 @@ func (d *driver) fill(m protoreflect.Message, depth int) {
 		case fd.Message() == contentDescriptor:
 			m.Set(fd, protoValue(d.content()))
 		case fd.Name() == "readers" && (d.conv == nil || !d.conv.hasPosts()) && !d.oneIn(8):
-		case fd.Name() == "via": // A random signature is never valid.
+		case fd.Name() == "via", fd.Name() == "markup", fd.Name() == "file_source": // Only bots can supply valid values.
 		case depth < maxDepth && (fd.Name() == "filter" || d.oneIn(4)):
 			d.fill(m.Mutable(fd).Message(), depth+1)
 		}

@@ -3,7 +3,6 @@ package sponsored
 import (
 	"crypto/sha256"
 	"encoding/hex"
-	"fmt"
 	"slices"
 
 	"kith/actors/entity"
@@ -44,7 +43,7 @@ func addAudience(tx *entity.Tx, req *pb.AddCampaignAudienceRequest) (*pb.AddCamp
 // keyedHashes converts uploaded hashes to the names of their numbers' entities, without duplicates.
 func keyedHashes(tx *entity.Tx, hashes []string) ([]string, error) {
 	if len(hashes) > maxHashes {
-		return nil, entity.ErrFieldInvalid.With("hashes", fmt.Sprintf("must have at most %d items", maxHashes))
+		return nil, entity.ErrTooManyItems.With("hashes", maxHashes)
 	}
 	var numbers []string
 	for _, hash := range hashes {
