@@ -22,7 +22,7 @@ import (
 
 // FormatVersion is the version of the on-disk format, covering both rows and files. Open rejects any other
 // version. Renaming a method requires a new version, because outbox and timer rows store method names.
-const FormatVersion = 4
+const FormatVersion = 5
 
 // Errors returned by Open. Their messages are written for operators.
 var (
@@ -319,7 +319,7 @@ func remove(disk vfs.FS, path string) error {
 // identity identifies and describes a store. It is stored as readable text:
 //
 //	kith store
-//	format 4
+//	format 5
 //	incarnation 00c0ffee00c0ffee
 //	secret 5eed…
 //	place 1766000000123456789 1766000000987654321
