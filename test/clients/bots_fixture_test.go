@@ -16,14 +16,14 @@ import (
 	"kith/internal/payment/fake"
 )
 
-// botTenant is the tenant of the servers that startBotServer starts.
-const botTenant = "bots"
-
-// startBotServer starts a server with bots and the fake payment provider.
+// startBotServer starts a server with the fake payment provider.
 func startBotServer(t *testing.T) *server {
 	provider := httptest.NewServer(fake.New())
 	t.Cleanup(provider.Close)
-	return startWith(t, fmt.Sprintf("[payments]\nfake_url = %q\n[tenants.bots]\nprofile = \"bench\"\n[tenants.bots.policy]\nbots = true\n", provider.URL))
+	s := startWith(t, fmt.Sprintf("[payments]\nfake_url = %q\n", provider.URL))
+	_, err := s.configure() // `kith bot` needs the ports that the server has chosen.
+	must(t, err)
+	return s
 }
 
 // A botAccount is the output of `kith bot create`, with the settings for the bot's program.
@@ -38,7 +38,7 @@ type botAccount struct {
 
 func (s *server) createBot(t *testing.T) *botAccount {
 	out := runIn(t, environment(), program, "bot", "create", fmt.Sprintf("test%d_bot", userCounter.Add(1)),
-		"--inline", "--insecure-urls", "--json", "--config", filepath.Join(s.dir, "kith.toml"), "--tenant", botTenant)
+		"--inline", "--insecure-urls", "--json", "--config", filepath.Join(s.dir, "kith.toml"), "--tenant", plain)
 	b := &botAccount{server: s, providerToken: "TEST"}
 	must(t, json.Unmarshal([]byte(out), b))
 	return b
@@ -76,7 +76,7 @@ func aiogramCommand(t *testing.T, script string) []string {
 }
 
 func (b *botAccount) newUser(t *testing.T, name string) *person {
-	p := b.server.people(botTenant, strings.ToLower(name))[0]
+	p := b.server.people(plain, strings.ToLower(name))[0]
 	p.post(t, "Profiles.Change", object{"first_name": name})
 	return p
 }
