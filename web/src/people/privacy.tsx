@@ -27,7 +27,9 @@ import {
 } from './rules.ts';
 import { guardian, Guardian, useWards, Wards } from '../legal/guardian.tsx';
 import { strings as ofRights } from '../legal/strings.ts';
+import { AllowedInlineBots } from '../inline/settings.tsx';
 import { FrequentSetting } from '../search/frequent.tsx';
+import { PaymentDataSetting } from '../payments/saved.tsx';
 import { nameOf, person } from '../store/state.ts';
 import { strings } from './strings.ts';
 
@@ -87,9 +89,11 @@ export function Privacy() {
         )}
       </Rows>
       <FrequentSetting />
+      <AllowedInlineBots />
       <h2>{strings.beyond}</h2>
       <Rows>
         <PreviewSetting />
+        <PaymentDataSetting />
         <li>
           <a href={`/processors?tenant=${session()?.tenant}&language=${language.value}`} target="_blank" rel="noopener">
             <RowLabel name={strings.processors} hint={strings.processorsWhat} />
