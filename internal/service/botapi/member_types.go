@@ -75,9 +75,9 @@ type ChatMemberAdministrator struct {
 	IsAnonymous            bool `json:"is_anonymous"`
 	CanPromoteMembers      bool `json:"can_promote_members"`
 	CanManageVideoChats    bool `json:"can_manage_video_chats"`
-	CanPostStories         bool `json:"can_post_stories"`
-	CanEditStories         bool `json:"can_edit_stories"`
-	CanDeleteStories       bool `json:"can_delete_stories"`
+	CanAddProfilePosts     bool `json:"can_post_stories"`
+	CanEditProfilePosts    bool `json:"can_edit_stories"`
+	CanDeleteProfilePosts  bool `json:"can_delete_stories"`
 	CanSendWelcomeMessages bool `json:"can_send_welcome_messages"` // Libraries for Bot API 10.3 require it.
 }
 
