@@ -9,7 +9,7 @@ import { matches } from './rules.ts';
 export const folderList = userResource<ListFoldersResponse>({
   key: 'folders',
   first: {},
-  events: ['FoldersChanged'],
+  events: ['FoldersChanged', 'PremiumChanged'],
   ask: (call) => call('Folders.List', {}),
   after: (list) => list,
 });
