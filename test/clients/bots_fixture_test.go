@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"kith/internal/payment/fake"
 )
@@ -115,6 +116,21 @@ func (c botChat) call(t *testing.T, method string, req object) object {
 func (c botChat) say(t *testing.T, words string) uint64 {
 	t.Helper()
 	return c.user.say(t, c.id, words)
+}
+
+// botStartTimeout is longer than waitTimeout, because importing aiogram takes several seconds of CPU time.
+const botStartTimeout = 2 * time.Minute
+
+// awaitMenu waits until the bot's program has started and set its commands.
+func (c botChat) awaitMenu(t *testing.T) {
+	deadline := time.Now().Add(botStartTimeout)
+	for range time.Tick(200 * time.Millisecond) {
+		err := checkJSON(c.call(t, "Bots.Menu", object{}), "Start a quiz")
+		if err == nil || time.Now().After(deadline) {
+			must(t, err)
+			return
+		}
+	}
 }
 
 // awaitReply returns the bot's first message whose JSON content contains all the fragments.

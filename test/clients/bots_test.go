@@ -54,6 +54,7 @@ func runScenarios(t *testing.T, b *botAccount) {
 
 func testEcho(t *testing.T, chat botChat) {
 	chat.say(t, "/start")
+	chat.awaitMenu(t)
 	chat.awaitReply(t, `"Hello, Ann!"`, `{"length":3,"offset":7,"type":"bold"}`)
 
 	formatted := object{"text": "😀 привет", "entities": []object{{"type": "strike", "offset": 3, "length": 6}}}
@@ -100,7 +101,6 @@ func testModerator(t *testing.T, group botChat) {
 
 func testQuiz(t *testing.T, chat botChat) {
 	phone := chat.user.device(t, "phone", speaksJSON)
-	must(t, checkJSON(chat.call(t, "Bots.Menu", object{}), "Start a quiz"))
 	chat.say(t, "/quiz")
 	menu := chat.awaitReply(t, "Choose a topic")
 
