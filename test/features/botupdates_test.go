@@ -33,19 +33,25 @@ func TestBotUpdates_EmptyPollWritesNothing(t *testing.T) {
 	}
 }
 
-func TestBotUpdates_FullQueueDropsOldestAndExpires(t *testing.T) {
+func TestBotUpdates_FullQueueDropsOldest(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
 	}
 	t.Parallel()
-	s := newServer(t)
-	call := newBotQueue(t, s)
+	call := newBotQueue(t, newServer(t))
 	for range 201 {
 		call("Enqueue", &pb.EnqueueBotUpdatesRequest{Updates: slices.Repeat([]*pb.BotUpdate{{Kind: pb.BotUpdate_MESSAGE}}, 500)})
 	}
 	if got := call("Poll", &pb.PollBotUpdatesRequest{Offset: 502}).Reply.(*pb.PollBotUpdatesResponse); got.Pending != 99_999 {
 		t.Errorf("%d updates are pending after confirming update 501, want 99,999", got.Pending)
 	}
+}
+
+func TestBotUpdates_BacklogIsRemovedInBatches(t *testing.T) {
+	t.Parallel()
+	s := newServer(t)
+	call := newBotQueue(t, s)
+	call("Enqueue", &pb.EnqueueBotUpdatesRequest{Updates: slices.Repeat([]*pb.BotUpdate{{Kind: pb.BotUpdate_MESSAGE}}, 1200)})
 	if got := call("Poll", &pb.PollBotUpdatesRequest{Offset: -1}).Reply.(*pb.PollBotUpdatesResponse); !got.More {
 		t.Errorf("Poll = %v, want more", got)
 	}
