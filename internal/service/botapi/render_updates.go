@@ -24,8 +24,11 @@ var updateRenderers = map[pb.BotUpdate_Kind]updateRenderer{
 	pb.BotUpdate_CALLBACK_QUERY:      renderCallbackQuery,
 
 	// Polls.
+	pb.BotUpdate_POLL_ANSWER: renderPollAnswer,
 
 	// Chat members.
+	pb.BotUpdate_MY_CHAT_MEMBER:    renderMyChatMember,
+	pb.BotUpdate_CHAT_JOIN_REQUEST: renderJoinRequest,
 
 	// Inline mode.
 

@@ -41,6 +41,7 @@ type Deps struct {
 	Log      *slog.Logger
 	Metrics  prometheus.Registerer
 
+	PublicURL     func(tenant string) string    // returns the base of a tenant's links
 	LongPolls     func() httpapi.LongPollBudget // called only while requests are served
 	SendsWebhooks func() bool                   // whether this node currently delivers webhooks; must not block
 }
@@ -53,6 +54,7 @@ type Service struct {
 	limits  limits
 	tokens  *ratelimit.Cache[tokenKey, tokenState]
 	spooled spoolBudget
+	probes  chan struct{} // a semaphore of size maxProbes
 
 	polls    longPolls
 	webhooks *webhookDispatcher
@@ -68,6 +70,7 @@ func New(deps Deps) (*Service, error) {
 		return nil, err
 	}
 	s := &Service{Deps: deps, methods: methodsByName(), metrics: m, limits: newLimits()}
+	s.probes = make(chan struct{}, maxProbes)
 	s.tokens = ratelimit.NewCache[tokenKey, tokenState](maxKnownTokens)
 	s.ctx, s.stop = context.WithCancelCause(context.Background())
 	s.webhooks = newWebhookDispatcher(s)
@@ -81,6 +84,7 @@ func (s *Service) Mount(h *httpapi.Server) error {
 			Path: "/bot{token}/{method...}", Name: "bot_api", Methods: []string{fasthttp.MethodGet, fasthttp.MethodPost},
 			Serve: s.serveMethod, WriteError: writeError,
 		},
+		httpapi.Route{Path: "/file/bot{token}/{path...}", Name: "bot_file", Serve: s.serveFile, WriteError: writeError},
 	))
 }
 

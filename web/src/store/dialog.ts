@@ -2,6 +2,7 @@
 // sync replaces it.
 
 import type { DialogItem, DialogState, Event, MessageSent, Role } from '../api/types.gen.ts';
+import { textOf } from '../files/content.ts';
 import { beginsAfter, isMessage, type Log, type Message } from './log.ts';
 import { serverNow } from './time.ts';
 
@@ -16,7 +17,7 @@ export const rank: Record<Role, number> = { ROLE_UNSPECIFIED: 0, MEMBER: 1, ADMI
 /** mentions reports whether a message mentions a user, by name or, in a group, with @all. */
 const mentions = ({ content, forwarded }: MessageSent, user: string, group: boolean) =>
   !forwarded &&
-  content?.text?.entities?.some(
+  textOf(content).entities?.some(
     (e) => (e.type === 'mention' && e.value === user) || (group && e.type === 'mention_all'),
   );
 
@@ -123,6 +124,12 @@ export const hasPosts = (dialog?: Dialog) => dialog?.info?.type === 'CHANNEL' ||
 
 /** isAssistant reports whether a user ID belongs to an AI assistant. The prefix is reserved. */
 export const isAssistant = (id = '') => id.startsWith('assistant~');
+
+/** isBot reports whether a user ID belongs to a bot. The prefix is reserved. */
+export const isBot = (id = '') => id.startsWith('bot~');
+
+/** botUsername returns the lowercase username that a bot's user ID contains. */
+export const botUsername = (id: string) => id.split('~')[1]!;
 
 export const isMuted = (dialog: Dialog, now = serverNow()) => (dialog.settings?.muted_until ?? 0) > now;
 
