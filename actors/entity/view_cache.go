@@ -3,6 +3,8 @@ package entity
 import (
 	"bytes"
 	"sync"
+
+	"kith/actors/pb"
 )
 
 // rowRange holds all rows of an entity in [from, to). A seek costs about as much as reading ten
@@ -48,7 +50,7 @@ func prefetchRange(r Reader, from []byte, limit prefetchLimit) rowRange {
 	g := prefetchBuffers.Get().(*prefetchBuffer)
 	defer prefetchBuffers.Put(g)
 	g.room, g.sizes = g.room[:0], g.sizes[:0]
-	s := rowRange{from: bytes.Clone(from), to: prefixEnd(from[:refBytes])}
+	s := rowRange{from: bytes.Clone(from), to: prefetchEnd(from)}
 	alike, table := 0, byte(0)
 	err := r.Scan(s.from, s.to, false, func(key, val []byte) bool {
 		if key[refBytes] != table {
@@ -69,6 +71,19 @@ func prefetchRange(r Reader, from []byte, limit prefetchLimit) rowRange {
 		}
 	}
 	return s
+}
+
+var botUpdatesTable = TableBy[pb.BotUpdateKey]().num
+
+// prefetchEnd returns the key before which a prefetch must stop. It never enters a bot's update queue: no
+// limit counts tombstones, so each request of a busy bot would step over thousands of confirmed updates.
+func prefetchEnd(from []byte) []byte {
+	if ref := RefOfKey(from); ref.Kind == pb.Kind_USER {
+		if queue := rowKey(make([]byte, 0, refBytes+2), ref, botUpdatesTable, nil); bytes.Compare(from, queue) < 0 {
+			return queue
+		}
+	}
+	return prefixEnd(from[:refBytes])
 }
 
 // rows returns a copy of the buffered rows.

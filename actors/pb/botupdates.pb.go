@@ -347,8 +347,9 @@ func (x *PollBotUpdatesRequest) GetAllowed() *BotUpdateTypes {
 
 type PollBotUpdatesResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Pending       uint32                 `protobuf:"varint,1,opt,name=pending,proto3" json:"pending,omitempty"` // The number of updates in the queue.
-	More          bool                   `protobuf:"varint,2,opt,name=more,proto3" json:"more,omitempty"`       // The offset covers more than one batch, so the call must be repeated.
+	Pending       uint32                 `protobuf:"varint,1,opt,name=pending,proto3" json:"pending,omitempty"`     // The number of updates in the queue.
+	Confirmed     uint32                 `protobuf:"varint,3,opt,name=confirmed,proto3" json:"confirmed,omitempty"` // The number of updates that this call removed.
+	More          bool                   `protobuf:"varint,2,opt,name=more,proto3" json:"more,omitempty"`           // The offset covers more than one batch, so the call must be repeated.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -386,6 +387,13 @@ func (*PollBotUpdatesResponse) Descriptor() ([]byte, []int) {
 func (x *PollBotUpdatesResponse) GetPending() uint32 {
 	if x != nil {
 		return x.Pending
+	}
+	return 0
+}
+
+func (x *PollBotUpdatesResponse) GetConfirmed() uint32 {
+	if x != nil {
+		return x.Confirmed
 	}
 	return 0
 }
@@ -1328,9 +1336,10 @@ const file_actors_feature_botupdates_botupdates_proto_rawDesc = "" +
 	"\x15PollBotUpdatesRequest\x12\x17\n" +
 	"\apoll_id\x18\x01 \x01(\x04R\x06pollId\x12\x16\n" +
 	"\x06offset\x18\x02 \x01(\x03R\x06offset\x121\n" +
-	"\aallowed\x18\x03 \x01(\v2\x17.kith.v1.BotUpdateTypesR\aallowed\"F\n" +
+	"\aallowed\x18\x03 \x01(\v2\x17.kith.v1.BotUpdateTypesR\aallowed\"d\n" +
 	"\x16PollBotUpdatesResponse\x12\x18\n" +
-	"\apending\x18\x01 \x01(\rR\apending\x12\x12\n" +
+	"\apending\x18\x01 \x01(\rR\apending\x12\x1c\n" +
+	"\tconfirmed\x18\x03 \x01(\rR\tconfirmed\x12\x12\n" +
 	"\x04more\x18\x02 \x01(\bR\x04more\"n\n" +
 	"\x15ReadBotUpdatesRequest\x12\x14\n" +
 	"\x05limit\x18\x01 \x01(\rR\x05limit\x12 \n" +

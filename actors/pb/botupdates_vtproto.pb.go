@@ -104,6 +104,7 @@ func (m *PollBotUpdatesResponse) CloneVT() *PollBotUpdatesResponse {
 	}
 	r := new(PollBotUpdatesResponse)
 	r.Pending = m.Pending
+	r.Confirmed = m.Confirmed
 	r.More = m.More
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
@@ -653,6 +654,11 @@ func (m *PollBotUpdatesResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.Confirmed != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Confirmed))
+		i--
+		dAtA[i] = 0x18
 	}
 	if m.More {
 		i--
@@ -1624,6 +1630,9 @@ func (m *PollBotUpdatesResponse) SizeVT() (n int) {
 	if m.More {
 		n += 2
 	}
+	if m.Confirmed != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.Confirmed))
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -2354,6 +2363,25 @@ func (m *PollBotUpdatesResponse) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.More = bool(v != 0)
+		case 3:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Confirmed", wireType)
+			}
+			m.Confirmed = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.Confirmed |= uint32(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -47,7 +47,7 @@ func poll(tx *entity.Tx, req *pb.PollBotUpdatesRequest) (*pb.PollBotUpdatesRespo
 		queues.Put(tx, q)
 	}
 	tx.SignalAnonymous(nil, &pb.BotPollStarted{PollId: req.PollId})
-	return &pb.PollBotUpdatesResponse{Pending: q.Pending, More: len(confirmed) == maxRemoved}, nil
+	return &pb.PollBotUpdatesResponse{Pending: q.Pending, Confirmed: uint32(len(confirmed)), More: len(confirmed) == maxRemoved}, nil
 }
 
 func read(v *entity.View, req *pb.ReadBotUpdatesRequest) (*pb.ReadBotUpdatesResponse, error) {

@@ -15,9 +15,9 @@ import (
 const (
 	// maxPollSeconds is Telegram's limit. It is below the 60-second read timeout of common proxies.
 	maxPollSeconds = 50
-	// minPollWait is the least time that a long poll takes unless its batch is full. A busy bot then gets
-	// many updates per request, while a poll that was already waiting returns at once.
-	minPollWait = 20 * time.Millisecond
+	// A long poll without a full batch first pauses for batchDelay per update that it confirmed, up to
+	// maxBatchDelay. A request costs as much as several updates, so a busy bot should get many at a time.
+	batchDelay, maxBatchDelay = 20 * time.Millisecond, 100 * time.Millisecond
 	// pollRetryAfter is the delay that a bot is told to wait if the server has no room for its long poll.
 	pollRetryAfter = 5 * time.Second
 )
@@ -42,22 +42,22 @@ func getUpdates(r *request, p *getUpdatesParams) ([]*Update, error) {
 	}
 	poll := r.polls.add(r.ctx, r.bot.caller.Ref()) // Register first, so that no signal is missed.
 	defer r.polls.remove(poll)
-	pending, err := r.startPoll(&pb.PollBotUpdatesRequest{PollId: poll.id, Offset: p.Offset, Allowed: allowedUpdates(p.AllowedUpdates)})
+	queue, err := r.startPoll(&pb.PollBotUpdatesRequest{PollId: poll.id, Offset: p.Offset, Allowed: allowedUpdates(p.AllowedUpdates)})
 	if err != nil {
 		return nil, err
 	}
 	if p.Timeout <= 0 {
 		return r.nextUpdates(limit)
 	}
-	if pending < limit {
-		workgroup.Sleep(poll.ctx, minPollWait)
+	if int(queue.Pending) < limit {
+		workgroup.Sleep(poll.ctx, min(time.Duration(queue.Confirmed)*batchDelay, maxBatchDelay))
 	}
-	if pending > 0 {
+	if queue.Pending > 0 {
 		if updates, err := r.nextUpdates(limit); err != nil || len(updates) > 0 {
 			return updates, err
 		}
 	}
-	return r.awaitUpdates(poll, limit, time.Duration(min(p.Timeout, maxPollSeconds))*time.Second-minPollWait)
+	return r.awaitUpdates(poll, limit, time.Duration(min(p.Timeout, maxPollSeconds))*time.Second)
 }
 
 // allowedUpdates returns nil if the parameter is absent, which differs from an empty list.
@@ -68,12 +68,12 @@ func allowedUpdates(names []string) *pb.BotUpdateTypes {
 	return &pb.BotUpdateTypes{Names: names}
 }
 
-// startPoll confirms the updates before the offset, and returns how many remain.
-func (r *request) startPoll(req *pb.PollBotUpdatesRequest) (pending int, err error) {
+// startPoll confirms the updates before the offset, and ends any earlier poll.
+func (r *request) startPoll(req *pb.PollBotUpdatesRequest) (*pb.PollBotUpdatesResponse, error) {
 	for {
 		resp, err := callAs[*pb.PollBotUpdatesResponse](r.Service, r.bot.caller, req)
 		if err != nil || !resp.More {
-			return int(resp.GetPending()), err
+			return resp, err
 		}
 	}
 }
