@@ -10,6 +10,7 @@ import (
 	"kith/actors/feature/audit"
 	"kith/actors/feature/automod"
 	"kith/actors/feature/backend"
+	"kith/actors/feature/botdrafts"
 	"kith/actors/feature/bots"
 	"kith/actors/feature/botupdates"
 	"kith/actors/feature/browsing"
@@ -32,6 +33,7 @@ import (
 	"kith/actors/feature/friends"
 	"kith/actors/feature/groups"
 	"kith/actors/feature/guardians"
+	"kith/actors/feature/inline"
 	"kith/actors/feature/keys"
 	"kith/actors/feature/live"
 	"kith/actors/feature/marks"
@@ -41,6 +43,7 @@ import (
 	"kith/actors/feature/nearby"
 	"kith/actors/feature/notices"
 	"kith/actors/feature/pages"
+	"kith/actors/feature/payments"
 	"kith/actors/feature/people"
 	"kith/actors/feature/pins"
 	"kith/actors/feature/places"
@@ -101,6 +104,7 @@ var All = []entity.Feature{
 	files.Feature,
 	stickers.Feature,
 	vault.Feature,
+	payments.Feature,
 	pins.Feature,
 	polls.Feature,
 	previews.Feature,
@@ -145,5 +149,7 @@ var All = []entity.Feature{
 	assistants.Feature,
 	automod.Feature,
 	bots.Feature,
+	botdrafts.Feature,
+	inline.Feature,
 	botupdates.Feature,
 }

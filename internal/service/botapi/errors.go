@@ -116,10 +116,19 @@ var errorsByReason = map[string]*apiError{
 	"cannot_moderate_moderator": badRequest("user is an administrator of the chat"),
 	"join_request_not_found":    badRequest("HIDE_REQUESTER_MISSING"),
 
-	// Inline mode.
-
 	// Payments.
+	"payment_provider_invalid": badRequest("PAYMENT_PROVIDER_INVALID"),
+	"invalid_currency":         badRequest("CURRENCY_INVALID"),
+	"invalid_total_amount":     errInvalidTotal,
 }
+
+// Errors that users can receive.
+var (
+	errInlineQueryUnanswered = entity.DefineError(entity.Expired, "inline_query_unanswered",
+		"the bot did not answer; try again")
+	errInlineFileUnavailable = entity.DefineError(entity.NotFound, "inline_file_unavailable",
+		"the bot's file could not be loaded; choose another result")
+)
 
 // translateError returns any error in Telegram's format.
 func translateError(err error) *apiError {

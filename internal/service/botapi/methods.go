@@ -71,8 +71,13 @@ func listMethods() []*method {
 		newMethod("declineChatJoinRequest", declineChatJoinRequest),
 
 		// Inline mode and drafts.
+		newMethod("answerInlineQuery", answerInlineQuery),
+		newMethod("sendMessageDraft", sendMessageDraft),
 
 		// Payments.
+		newMethod("sendInvoice", sendInvoice),
+		newMethod("answerShippingQuery", answerShippingQuery),
+		newMethod("answerPreCheckoutQuery", answerPreCheckoutQuery),
 	}
 }
 

@@ -31,8 +31,12 @@ var updateRenderers = map[pb.BotUpdate_Kind]updateRenderer{
 	pb.BotUpdate_CHAT_JOIN_REQUEST: renderJoinRequest,
 
 	// Inline mode.
+	pb.BotUpdate_INLINE_QUERY: renderInlineQuery,
 
 	// Payments.
+	pb.BotUpdate_SHIPPING_QUERY:     renderOrderUpdate,
+	pb.BotUpdate_PRE_CHECKOUT_QUERY: renderOrderUpdate,
+	pb.BotUpdate_SUCCESSFUL_PAYMENT: renderOrderUpdate,
 }
 
 // renderUpdates renders queued updates with one read. The result has an element for each, which is nil if
@@ -97,6 +101,14 @@ func renderMessageUpdate(v *view, u *pb.BotUpdate) (*Update, error) {
 	return &Update{Message: m}, nil
 }
 
+// Joins and leaves are not messages in Kith, but bots routinely reply to them and delete them. They get IDs
+// from a range above all seqs that fits an int32, so that neither fails.
+const firstMemberMessageID, memberMessageIDs = 2_000_000_000, 100_000_000
+
+func isMemberMessage(id int64) bool {
+	return id >= firstMemberMessageID && id < firstMemberMessageID+memberMessageIDs
+}
+
 // serviceMessage returns a message without content from the user who caused an update.
 func (v *view) serviceMessage(u *pb.BotUpdate) *Message {
 	chat := v.chat(u.ConversationId)
@@ -124,6 +136,7 @@ func renderMembersUpdate(v *view, u *pb.BotUpdate) (*Update, error) {
 	default:
 		m.LeftChatMember = members[0]
 	}
+	m.MessageID = firstMemberMessageID + int64(u.Id%memberMessageIDs)
 	return &Update{Message: m}, nil
 }
 
@@ -131,6 +144,9 @@ func renderCallbackQuery(v *view, u *pb.BotUpdate) (*Update, error) {
 	q := &CallbackQuery{ID: u.QueryId, From: v.user(u.User), Data: u.CallbackData, ChatInstance: chatInstance(v.r.bot, u.ConversationId)}
 	if q.From == nil {
 		return nil, nil
+	}
+	if q.InlineMessageID = u.InlineMessageId; q.InlineMessageID != "" {
+		return &Update{CallbackQuery: q}, nil
 	}
 	q.Message = v.message(u.ConversationId, u.Seq, 0)
 	if chat := v.chat(u.ConversationId); q.Message == nil && chat != nil {
