@@ -1184,22 +1184,23 @@ func (x *BotWebhook) GetLastError() string {
 // A BotUpdate is an entry in a bot's queue. It holds only references, which are resolved at delivery, so
 // the bot never receives anything that has been deleted in the meantime.
 type BotUpdate struct {
-	state          protoimpl.MessageState `protogen:"open.v1"`
-	Id             uint64                 `protobuf:"varint,53,opt,name=id,proto3" json:"id,omitempty"` // The update ID. Enqueue sets it.
-	Kind           BotUpdate_Kind         `protobuf:"varint,1,opt,name=kind,proto3,enum=kith.v1.BotUpdate_Kind" json:"kind,omitempty"`
-	At             int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds. Enqueue sets it.
-	ConversationId uint64                 `protobuf:"varint,3,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	Seq            uint64                 `protobuf:"varint,4,opt,name=seq,proto3" json:"seq,omitempty"`
-	Item           uint32                 `protobuf:"varint,5,opt,name=item,proto3" json:"item,omitempty"`              // The index of an album's item. Each item is a separate update.
-	User           uint64                 `protobuf:"varint,6,opt,name=user,proto3" json:"user,omitempty"`              // The number of the user who caused the update, or 0. Messages have their own author.
-	Members        []uint64               `protobuf:"varint,7,rep,packed,name=members,proto3" json:"members,omitempty"` // The numbers of the users who joined or left.
-	QueryId        string                 `protobuf:"bytes,8,opt,name=query_id,json=queryId,proto3" json:"query_id,omitempty"`
-	CallbackData   string                 `protobuf:"bytes,9,opt,name=callback_data,json=callbackData,proto3" json:"callback_data,omitempty"`
-	PollOptions    []uint32               `protobuf:"varint,56,rep,packed,name=poll_options,json=pollOptions,proto3" json:"poll_options,omitempty"` // The 1-based options of a vote. Empty if it was retracted.
-	OldStatus      BotUpdate_Status       `protobuf:"varint,10,opt,name=old_status,json=oldStatus,proto3,enum=kith.v1.BotUpdate_Status" json:"old_status,omitempty"`
-	NewStatus      BotUpdate_Status       `protobuf:"varint,11,opt,name=new_status,json=newStatus,proto3,enum=kith.v1.BotUpdate_Status" json:"new_status,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	Id              uint64                 `protobuf:"varint,53,opt,name=id,proto3" json:"id,omitempty"` // The update ID. Enqueue sets it.
+	Kind            BotUpdate_Kind         `protobuf:"varint,1,opt,name=kind,proto3,enum=kith.v1.BotUpdate_Kind" json:"kind,omitempty"`
+	At              int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds. Enqueue sets it.
+	ConversationId  uint64                 `protobuf:"varint,3,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	Seq             uint64                 `protobuf:"varint,4,opt,name=seq,proto3" json:"seq,omitempty"`
+	Item            uint32                 `protobuf:"varint,5,opt,name=item,proto3" json:"item,omitempty"`              // The index of an album's item. Each item is a separate update.
+	User            uint64                 `protobuf:"varint,6,opt,name=user,proto3" json:"user,omitempty"`              // The number of the user who caused the update, or 0. Messages have their own author.
+	Members         []uint64               `protobuf:"varint,7,rep,packed,name=members,proto3" json:"members,omitempty"` // The numbers of the users who joined or left.
+	QueryId         string                 `protobuf:"bytes,8,opt,name=query_id,json=queryId,proto3" json:"query_id,omitempty"`
+	CallbackData    string                 `protobuf:"bytes,9,opt,name=callback_data,json=callbackData,proto3" json:"callback_data,omitempty"`
+	InlineMessageId string                 `protobuf:"bytes,66,opt,name=inline_message_id,json=inlineMessageId,proto3" json:"inline_message_id,omitempty"` // Replaces `seq` if the button is on a message that was sent via the bot.
+	PollOptions     []uint32               `protobuf:"varint,56,rep,packed,name=poll_options,json=pollOptions,proto3" json:"poll_options,omitempty"`       // The 1-based options of a vote. Empty if it was retracted.
+	OldStatus       BotUpdate_Status       `protobuf:"varint,10,opt,name=old_status,json=oldStatus,proto3,enum=kith.v1.BotUpdate_Status" json:"old_status,omitempty"`
+	NewStatus       BotUpdate_Status       `protobuf:"varint,11,opt,name=new_status,json=newStatus,proto3,enum=kith.v1.BotUpdate_Status" json:"new_status,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *BotUpdate) Reset() {
@@ -1302,6 +1303,13 @@ func (x *BotUpdate) GetCallbackData() string {
 	return ""
 }
 
+func (x *BotUpdate) GetInlineMessageId() string {
+	if x != nil {
+		return x.InlineMessageId
+	}
+	return ""
+}
+
 func (x *BotUpdate) GetPollOptions() []uint32 {
 	if x != nil {
 		return x.PollOptions
@@ -1384,7 +1392,7 @@ const file_actors_feature_botupdates_botupdates_proto_rawDesc = "" +
 	"\x0fmax_connections\x18\x03 \x01(\rR\x0emaxConnections\x12\"\n" +
 	"\rlast_error_at\x18\x04 \x01(\x03R\vlastErrorAt\x12\x1d\n" +
 	"\n" +
-	"last_error\x18\x05 \x01(\tR\tlastError:*\x9a\xb5\x18&\b\x92\b\x1a\x1bto deliver updates to a bot0\x01@\x01X\x01\"\xd8\x06\n" +
+	"last_error\x18\x05 \x01(\tR\tlastError:*\x9a\xb5\x18&\b\x92\b\x1a\x1bto deliver updates to a bot0\x01@\x01X\x01\"\x84\a\n" +
 	"\tBotUpdate\x12\x0e\n" +
 	"\x02id\x185 \x01(\x04R\x02id\x12+\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x17.kith.v1.BotUpdate.KindR\x04kind\x12\x0e\n" +
@@ -1395,7 +1403,8 @@ const file_actors_feature_botupdates_botupdates_proto_rawDesc = "" +
 	"\x04user\x18\x06 \x01(\x04R\x04user\x12\x18\n" +
 	"\amembers\x18\a \x03(\x04R\amembers\x12\x19\n" +
 	"\bquery_id\x18\b \x01(\tR\aqueryId\x12#\n" +
-	"\rcallback_data\x18\t \x01(\tR\fcallbackData\x12!\n" +
+	"\rcallback_data\x18\t \x01(\tR\fcallbackData\x12*\n" +
+	"\x11inline_message_id\x18B \x01(\tR\x0finlineMessageId\x12!\n" +
 	"\fpoll_options\x188 \x03(\rR\vpollOptions\x128\n" +
 	"\n" +
 	"old_status\x18\n" +

@@ -429,6 +429,7 @@ func (m *BotUpdate) CloneVT() *BotUpdate {
 	r.User = m.User
 	r.QueryId = m.QueryId
 	r.CallbackData = m.CallbackData
+	r.InlineMessageId = m.InlineMessageId
 	r.OldStatus = m.OldStatus
 	r.NewStatus = m.NewStatus
 	if rhs := m.Members; rhs != nil {
@@ -1450,6 +1451,15 @@ func (m *BotUpdate) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if len(m.InlineMessageId) > 0 {
+		i -= len(m.InlineMessageId)
+		copy(dAtA[i:], m.InlineMessageId)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.InlineMessageId)))
+		i--
+		dAtA[i] = 0x4
+		i--
+		dAtA[i] = 0x92
+	}
 	if len(m.PollOptions) > 0 {
 		var pksize2 int
 		for _, num := range m.PollOptions {
@@ -1946,6 +1956,10 @@ func (m *BotUpdate) SizeVT() (n int) {
 			l += protohelpers.SizeOfVarint(uint64(e))
 		}
 		n += 2 + protohelpers.SizeOfVarint(uint64(l)) + l
+	}
+	l = len(m.InlineMessageId)
+	if l > 0 {
+		n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -4375,6 +4389,38 @@ func (m *BotUpdate) UnmarshalVT(dAtA []byte) error {
 			} else {
 				return fmt.Errorf("proto: wrong wireType = %d for field PollOptions", wireType)
 			}
+		case 66:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field InlineMessageId", wireType)
+			}
+			var stringLen uint64
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				stringLen |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			intStringLen := int(stringLen)
+			if intStringLen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + intStringLen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.InlineMessageId = string(dAtA[iNdEx:postIndex])
+			iNdEx = postIndex
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -7,12 +7,14 @@ import (
 	"kith/actors/pb"
 )
 
-// updateTypes lists the names that Telegram accepts in allowed_updates, including types that Kith never sends.
-var updateTypes = []string{
-	"message", "edited_message", "channel_post", "edited_channel_post", "business_connection", "business_message",
-	"edited_business_message", "deleted_business_messages", "guest_message", "message_reaction", "message_reaction_count",
-	"inline_query", "chosen_inline_result", "callback_query", "shipping_query", "pre_checkout_query", "purchased_paid_media",
-	"poll", "poll_answer", "my_chat_member", "chat_member", "chat_join_request", "chat_boost", "removed_chat_boost", "managed_bot",
+// updateTypes returns the names that Telegram accepts in allowed_updates, including types that Kith never sends.
+func updateTypes() []string {
+	return []string{
+		"message", "edited_message", "channel_post", "edited_channel_post", "business_connection", "business_message",
+		"edited_business_message", "deleted_business_messages", "guest_message", "message_reaction", "message_reaction_count",
+		"inline_query", "chosen_inline_result", "callback_query", "shipping_query", "pre_checkout_query", "purchased_paid_media",
+		"poll", "poll_answer", "my_chat_member", "chat_member", "chat_join_request", "chat_boost", "removed_chat_boost", "managed_bot",
+	}
 }
 
 // setAllowed applies allowed_updates unless it is nil, and reports whether q has changed. Like Telegram, it
@@ -22,7 +24,7 @@ func setAllowed(q *pb.BotQueue, allowed *pb.BotUpdateTypes) (changed bool) {
 		return false
 	}
 	var known []string
-	for _, name := range updateTypes {
+	for _, name := range updateTypes() {
 		if slices.ContainsFunc(allowed.Names, func(s string) bool { return strings.EqualFold(s, name) }) {
 			known = append(known, name)
 		}

@@ -1,29 +1,10 @@
 package botupdates
 
 import (
-	"cmp"
-
 	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/actors/user"
 )
-
-const (
-	// MaxBatch is the most updates that Read returns, and Telegram's limit for getUpdates.
-	MaxBatch = 100
-	// ReadWindow limits the updates that Read examines while it skips chats, to half of the lowest step_reads.
-	ReadWindow = 1000
-)
-
-// ChatOf returns the key within which a webhook receives updates in order. Inline and payment queries use
-// their sender, because they would expire behind a chat's backlog.
-func ChatOf(u *pb.BotUpdate) uint64 {
-	switch u.Kind {
-	case pb.BotUpdate_INLINE_QUERY, pb.BotUpdate_SHIPPING_QUERY, pb.BotUpdate_PRE_CHECKOUT_QUERY:
-		return u.User
-	}
-	return cmp.Or(u.ConversationId, u.User)
-}
 
 func poll(tx *entity.Tx, req *pb.PollBotUpdatesRequest) (*pb.PollBotUpdatesResponse, error) {
 	if _, err := user.RequireBot(tx); err != nil {
@@ -62,15 +43,15 @@ func read(v *entity.View, req *pb.ReadBotUpdatesRequest) (*pb.ReadBotUpdatesResp
 	}
 	examined := 0
 	for _, u := range scan(v, resp.Queue) {
-		if examined++; examined > ReadWindow || len(resp.Updates) == int(min(req.Limit, MaxBatch)) {
+		if examined++; examined > user.BotQueueWindow || len(resp.Updates) == int(min(req.Limit, user.MaxBotUpdates)) {
 			break
 		}
-		if skip[ChatOf(u)] {
+		if skip[user.BotUpdateChat(u)] {
 			continue
 		}
 		resp.Updates = append(resp.Updates, u)
 		if req.OnePerChat {
-			skip[ChatOf(u)] = true
+			skip[user.BotUpdateChat(u)] = true
 		}
 	}
 	return resp, nil

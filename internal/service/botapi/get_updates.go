@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"kith/actors/feature/botupdates"
 	"kith/actors/pb"
+	"kith/actors/user"
 	"kith/internal/workgroup"
 )
 
@@ -36,7 +36,7 @@ type getUpdatesParams struct {
 }
 
 func getUpdates(r *request, p *getUpdatesParams) ([]*Update, error) {
-	limit := botupdates.MaxBatch
+	limit := user.MaxBotUpdates
 	if p.Limit > 0 {
 		limit = min(p.Limit, limit)
 	}

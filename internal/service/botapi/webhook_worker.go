@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"kith/actors/entity"
-	"kith/actors/feature/botupdates"
 	"kith/actors/pb"
+	"kith/actors/user"
 	"kith/internal/outbound"
 )
 
@@ -30,7 +30,7 @@ type webhookWorker struct {
 	wakeup  wakeup
 	results chan deliveryResult
 
-	// Only run uses these maps. Their keys are from botupdates.ChatOf.
+	// Only run uses these maps. Their keys are from user.BotUpdateChat.
 	sending map[uint64]bool
 	retries map[uint64]backoff
 }
@@ -66,7 +66,7 @@ func (w *webhookWorker) run() {
 			return // After an error, the queue's timer starts a new worker.
 		}
 		wakeup := w.wakeup
-		if pending > botupdates.ReadWindow {
+		if pending > user.BotQueueWindow {
 			wakeup = nil // A read would not reach the new updates.
 		}
 		select {
@@ -103,7 +103,7 @@ func (w *webhookWorker) startDeliveries() (pending uint32, err error) {
 		}
 		for i, u := range updates {
 			if u != nil {
-				w.start(r, queue.Webhook, botupdates.ChatOf(queued[i]), u)
+				w.start(r, queue.Webhook, user.BotUpdateChat(queued[i]), u)
 			}
 		}
 		if !slices.Contains(updates, nil) { // A skipped update makes way for another.
