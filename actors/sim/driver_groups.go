@@ -101,6 +101,8 @@ func (d *driver) planChannel() {
 	d.planned = append(d.planned, create)
 	d.pause()
 	d.planOwn(who, &pb.ChangeChannelRequest{ConversationId: create.To.ID, Signatures: &signed})
+	d.planOwn(who, &pb.SetChannelTopicRequest{ConversationId: create.To.ID, Topic: pb.ChannelTopic_NEWS})
+	d.planOwn(who, &pb.GetChannelTopicRequest{ConversationId: create.To.ID})
 	d.planOwn(who, &pb.InviteAllRequest{ConversationId: create.To.ID, Via: via})
 }
 

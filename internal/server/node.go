@@ -42,6 +42,7 @@ import (
 	"kith/internal/service/files"
 	"kith/internal/service/push"
 	"kith/internal/service/signin"
+	"kith/internal/service/sponsored"
 	"kith/internal/service/translate"
 	"kith/internal/service/webhooks"
 	"kith/storage"
@@ -96,6 +97,7 @@ type Node struct {
 	Bots         *botapi.Service
 	translations *translate.Service
 	diagnostics  *diagnostics.Service
+	sponsored    *sponsored.Service
 	Verifier     *auth.Verifier
 	certs        *certs.Source
 	requests     *ratelimit.Requests // per-user rate limits, shared by HTTP and WebSocket
