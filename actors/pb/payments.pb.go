@@ -1643,7 +1643,7 @@ type PrepareCheckoutResponse struct {
 	Account           *MerchantAccount       `protobuf:"bytes,2,opt,name=account,proto3" json:"account,omitempty"`
 	Title             string                 `protobuf:"bytes,3,opt,name=title,proto3" json:"title,omitempty"`
 	Currency          string                 `protobuf:"bytes,4,opt,name=currency,proto3" json:"currency,omitempty"`
-	Amount            int64                  `protobuf:"varint,5,opt,name=amount,proto3" json:"amount,omitempty"`
+	Amount            int64                  `protobuf:"zigzag64,5,opt,name=amount,proto3" json:"amount,omitempty"`
 	Email             string                 `protobuf:"bytes,6,opt,name=email,proto3" json:"email,omitempty"`
 	CustomerId        string                 `protobuf:"bytes,7,opt,name=customer_id,json=customerId,proto3" json:"customer_id,omitempty"`
 	MayCreateCustomer bool                   `protobuf:"varint,8,opt,name=may_create_customer,json=mayCreateCustomer,proto3" json:"may_create_customer,omitempty"`
@@ -1870,7 +1870,7 @@ type SellerOrderResponse struct {
 	State            Order_State            `protobuf:"varint,1,opt,name=state,proto3,enum=kith.v1.Order_State" json:"state,omitempty"`
 	Payload          string                 `protobuf:"bytes,2,opt,name=payload,proto3" json:"payload,omitempty"`
 	Currency         string                 `protobuf:"bytes,3,opt,name=currency,proto3" json:"currency,omitempty"`
-	Amount           int64                  `protobuf:"varint,4,opt,name=amount,proto3" json:"amount,omitempty"`
+	Amount           int64                  `protobuf:"zigzag64,4,opt,name=amount,proto3" json:"amount,omitempty"`
 	ShippingOptionId string                 `protobuf:"bytes,5,opt,name=shipping_option_id,json=shippingOptionId,proto3" json:"shipping_option_id,omitempty"`
 	OrderInfo        *OrderInfo             `protobuf:"bytes,6,opt,name=order_info,json=orderInfo,proto3" json:"order_info,omitempty"`
 	PaymentId        string                 `protobuf:"bytes,7,opt,name=payment_id,json=paymentId,proto3" json:"payment_id,omitempty"`
@@ -2318,7 +2318,7 @@ type ReportPaymentRequest struct {
 	Status        ReportPaymentRequest_Status `protobuf:"varint,3,opt,name=status,proto3,enum=kith.v1.ReportPaymentRequest_Status" json:"status,omitempty"`
 	Reference     string                      `protobuf:"bytes,4,opt,name=reference,proto3" json:"reference,omitempty"` // The order ID according to the provider.
 	Currency      string                      `protobuf:"bytes,5,opt,name=currency,proto3" json:"currency,omitempty"`
-	Amount        int64                       `protobuf:"varint,6,opt,name=amount,proto3" json:"amount,omitempty"`
+	Amount        int64                       `protobuf:"zigzag64,6,opt,name=amount,proto3" json:"amount,omitempty"`
 	PaymentId     string                      `protobuf:"bytes,7,opt,name=payment_id,json=paymentId,proto3" json:"payment_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3490,7 +3490,7 @@ type StoredOrder_Details struct {
 	state               protoimpl.MessageState `protogen:"open.v1"`
 	Title               string                 `protobuf:"bytes,1,opt,name=title,proto3" json:"title,omitempty"`
 	Currency            string                 `protobuf:"bytes,2,opt,name=currency,proto3" json:"currency,omitempty"`
-	Amount              int64                  `protobuf:"varint,3,opt,name=amount,proto3" json:"amount,omitempty"` // Without shipping.
+	Amount              int64                  `protobuf:"zigzag64,3,opt,name=amount,proto3" json:"amount,omitempty"` // In minor units, without shipping. Exports would show an int64 as a time.
 	OrderInfo           *OrderInfo             `protobuf:"bytes,4,opt,name=order_info,json=orderInfo,proto3" json:"order_info,omitempty"`
 	Save                bool                   `protobuf:"varint,5,opt,name=save,proto3" json:"save,omitempty"`
 	SendEmailToProvider bool                   `protobuf:"varint,6,opt,name=send_email_to_provider,json=sendEmailToProvider,proto3" json:"send_email_to_provider,omitempty"`
@@ -3719,7 +3719,7 @@ const file_actors_feature_payments_payments_proto_rawDesc = "" +
 	"\aaccount\x18\x02 \x01(\v2\x18.kith.v1.MerchantAccountR\aaccount\x12\x14\n" +
 	"\x05title\x18\x03 \x01(\tR\x05title\x12\x1a\n" +
 	"\bcurrency\x18\x04 \x01(\tR\bcurrency\x12\x16\n" +
-	"\x06amount\x18\x05 \x01(\x03R\x06amount\x12\x14\n" +
+	"\x06amount\x18\x05 \x01(\x12R\x06amount\x12\x14\n" +
 	"\x05email\x18\x06 \x01(\tR\x05email\x12\x1f\n" +
 	"\vcustomer_id\x18\a \x01(\tR\n" +
 	"customerId\x12.\n" +
@@ -3739,7 +3739,7 @@ const file_actors_feature_payments_payments_proto_rawDesc = "" +
 	"\x05state\x18\x01 \x01(\x0e2\x14.kith.v1.Order.StateR\x05state\x12\x18\n" +
 	"\apayload\x18\x02 \x01(\tR\apayload\x12\x1a\n" +
 	"\bcurrency\x18\x03 \x01(\tR\bcurrency\x12\x16\n" +
-	"\x06amount\x18\x04 \x01(\x03R\x06amount\x12,\n" +
+	"\x06amount\x18\x04 \x01(\x12R\x06amount\x12,\n" +
 	"\x12shipping_option_id\x18\x05 \x01(\tR\x10shippingOptionId\x121\n" +
 	"\n" +
 	"order_info\x18\x06 \x01(\v2\x12.kith.v1.OrderInfoR\torderInfo\x12\x1d\n" +
@@ -3782,7 +3782,7 @@ const file_actors_feature_payments_payments_proto_rawDesc = "" +
 	"\x06status\x18\x03 \x01(\x0e2$.kith.v1.ReportPaymentRequest.StatusR\x06status\x12\x1c\n" +
 	"\treference\x18\x04 \x01(\tR\treference\x12\x1a\n" +
 	"\bcurrency\x18\x05 \x01(\tR\bcurrency\x12\x16\n" +
-	"\x06amount\x18\x06 \x01(\x03R\x06amount\x12\x1d\n" +
+	"\x06amount\x18\x06 \x01(\x12R\x06amount\x12\x1d\n" +
 	"\n" +
 	"payment_id\x18\a \x01(\tR\tpaymentId\":\n" +
 	"\x06Status\x12\b\n" +
@@ -3834,7 +3834,7 @@ const file_actors_feature_payments_payments_proto_rawDesc = "" +
 	"\aDetails\x12\x14\n" +
 	"\x05title\x18\x01 \x01(\tR\x05title\x12\x1a\n" +
 	"\bcurrency\x18\x02 \x01(\tR\bcurrency\x12\x16\n" +
-	"\x06amount\x18\x03 \x01(\x03R\x06amount\x121\n" +
+	"\x06amount\x18\x03 \x01(\x12R\x06amount\x121\n" +
 	"\n" +
 	"order_info\x18\x04 \x01(\v2\x12.kith.v1.OrderInfoR\torderInfo\x12\x18\n" +
 	"\x04save\x18\x05 \x01(\bB\x04\xb0\xb5\x18\x01R\x04save\x129\n" +

@@ -32,6 +32,7 @@ func (d *driver) planPurchase() {
 		d.planLate(bot, answer, func() { answer.OrderId = get.OrderId })
 		report(pb.ReportPaymentRequest_PAID)
 	}
+	d.planOwn(buyer, &pb.SavedPaymentDataRequest{})
 	d.planOwn(buyer, &pb.ForgetPaymentDataRequest{})
 	report(pb.ReportPaymentRequest_CANCELED)
 	d.planOwn(buyer, &pb.ReportCustomerDeletionRequest{Wallet: wallet, Customer: 1})

@@ -37,7 +37,7 @@ func fill(m protoreflect.Message, next *uint64, depth int) {
 			return protoreflect.ValueOfUint64(n << 40)
 		case protoreflect.Int32Kind, protoreflect.Sint32Kind:
 			return protoreflect.ValueOfInt32(-int32(n))
-		case protoreflect.Int64Kind:
+		case protoreflect.Int64Kind, protoreflect.Sint64Kind:
 			return protoreflect.ValueOfInt64(-int64(n))
 		case protoreflect.DoubleKind:
 			return protoreflect.ValueOfFloat64(float64(n) / 3)

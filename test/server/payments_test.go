@@ -42,6 +42,9 @@ func TestPayments_PurchaseAndForget(t *testing.T) {
 			t.Errorf("the store contains %q: %v, want %v", text, got, want)
 		}
 	}
+	sh.buyer().call("Accounts.Export", `{}`)
+	_, file := sh.s.downloadExport(t, "ann")
+	wantContains(t, "the export", unzip(t, file), "Lindenweg 5", "cus_", ">2000<", "[Receipt] T-shirt")
 
 	sh.wantNoUpdate()
 	sh.buyer().call("Payments.Forget", `{}`)
@@ -162,6 +165,16 @@ func TestPayments_BotDeletedBeforeCapture(t *testing.T) {
 	sh.awaitOrder(order, `"FAILED"`)
 	sh.buyer().call("Payments.Forget", `{}`)
 	sh.awaitTotals(fake.Totals{})
+}
+
+func TestPayments_BlockedBotLearnsOfPayment(t *testing.T) {
+	t.Parallel()
+	sh := startShop(t)
+	order := sh.authorize()
+	sh.buyer().call("Privacy.Block", `{"user_id":%q}`, sh.bot.UserID)
+	sh.nextUpdate("my_chat_member")
+	sh.approve(order)
+	sh.nextUpdate("successful_payment", order)
 }
 
 func TestPayments_BuyerErasedDuringHold(t *testing.T) {

@@ -48,7 +48,7 @@ processors.transcriber = { name = "Ears <b>Ltd</b>", privacy = "https://ears.exa
 		n.Reload()
 		return regexp.MustCompile(`id="\w+"`).FindAllString(page("?tenant=acme").Text, -1)
 	}
-	want := []string{`id="translator"`, `id="transcriber"`, `id="webhook"`, `id="push_web"`}
+	want := []string{`id="translator"`, `id="transcriber"`, `id="webhook"`, `id="bot_payments"`, `id="push_web"`}
 	if got := reload(base + hook + "}"); !slices.Equal(got, want) {
 		t.Errorf("with a new webhook it has %v, want %v", got, want)
 	}

@@ -13,7 +13,7 @@ import (
 
 // inRegion returns the settings of a server in a region.
 func inRegion(region string, more ...string) []string {
-	return append(more, "region="+region, "processors.push_web.region="+region)
+	return append(more, "region="+region, "processors.push_web.region="+region, "processors.bot_payments.region="+region)
 }
 
 func TestRegion_TransferNeedsConsent(t *testing.T) {

@@ -92,6 +92,7 @@ browserTest('data: an export matches its schema, and importing it twice duplicat
 browserTest('data: cross-border transfers and crash reports each wait for consent', async (fixture) => {
   fixture.server = await Server.start(
     'region=China',
+    'tenants.demo.policy.bot_payments=false',
     'processors.push_web.region=United States',
     'processors.push_web.transfer_basis=Standard contract',
     'tenants.demo.policy.cross_border_consent=true',

@@ -52,7 +52,7 @@ var (
 	// PremiumBilling also covers what the user enters on the provider's own page.
 	PremiumBilling = declare("Premium billing", "Charges your card if you subscribe to Premium.",
 		key{"Reference", Field{"account_number", "A number that identifies your account"}},
-		key{"checkout", Field{"checkout", "The card and contact details that you enter at checkout"}}, key{"address", ipAddress})
+		key{"checkout", cardDetails}, key{"address", ipAddress})
 
 	Moderation = declare("Assistant moderation", "Checks questions and answers for prohibited content.",
 		key{"input", reviewed}, key{"model", impersonal})

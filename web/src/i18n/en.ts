@@ -227,6 +227,8 @@ export const en = {
   link: 'Link',
   removePreview: 'Remove preview',
   location: 'Location',
+  invoice: 'Invoice',
+  paymentReceipt: 'Receipt',
   liveLocation: 'Live location',
   contact: 'Contact',
 };

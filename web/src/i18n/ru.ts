@@ -211,6 +211,8 @@ export const ru: Text = {
   link: 'Ссылка',
   removePreview: 'Убрать предпросмотр',
   location: 'Геопозиция',
+  invoice: 'Счёт',
+  paymentReceipt: 'Чек',
   liveLocation: 'Трансляция геопозиции',
   contact: 'Контакт',
 };

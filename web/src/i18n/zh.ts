@@ -204,6 +204,8 @@ export const zh: Text = {
   link: '链接',
   removePreview: '移除预览',
   location: '位置',
+  invoice: '账单',
+  paymentReceipt: '收据',
   liveLocation: '实时位置',
   contact: '名片',
 };

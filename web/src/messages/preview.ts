@@ -43,8 +43,8 @@ export function fullPreviewText(message: MessageSent | undefined): string {
   if (c.sticker) return `${truncate(c.sticker.emoji)} ${t.sticker}`.trim();
   if (c.link) return truncate(c.link.title || c.link.url) || t.link;
   if (c.location) return truncate(c.location.name) || t.location;
-  if (c.invoice) return `🧾 ${c.invoice.title}`;
-  if (c.payment_receipt) return `💳 ${c.payment_receipt.title}`;
+  if (c.invoice) return `${t.invoice}: ${c.invoice.title}`;
+  if (c.payment_receipt) return `${t.paymentReceipt}: ${c.payment_receipt.title}`;
   if (c.live) return t.liveLocation;
   if (c.contact) return truncate(c.contact.name) || t.contact;
   return c.encrypted ? t.encryptedMessage : t.newer;

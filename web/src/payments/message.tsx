@@ -3,6 +3,7 @@
 import type { Image, PaymentReceipt } from '../api/types.gen.ts';
 import { useBlur } from '../files/common.tsx';
 import { useFile } from '../files/fetch.ts';
+import { t } from '../i18n/index.ts';
 import type { Dialog } from '../store/dialog.ts';
 import type { Message } from '../store/log.ts';
 import { Icon } from '../ui/icons.tsx';
@@ -23,7 +24,7 @@ export function PaymentMessage({ dialog, message }: { dialog: Dialog; message: M
       <span dir="auto">{invoice.description}</span>
       <span class="payment-line">
         <b>{total}</b>
-        <span class="soft">{strings.invoice}</span>
+        <span class="soft">{t.invoice}</span>
         {invoice.test && <span class="chip warn">{strings.test}</span>}
       </span>
       {!message.body.markup && <InlineKeyboard dialog={dialog} message={{ ...message, body: { markup } }} />}

@@ -1,7 +1,6 @@
 // English strings for payments. The other languages must match this type.
 
 export const en = {
-  invoice: 'Invoice',
   test: 'Test',
   testHint: 'This is a test payment. No money will be charged.',
   pay: (total: string) => `Pay ${total}`,

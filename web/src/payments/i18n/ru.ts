@@ -1,7 +1,6 @@
 import type { Strings } from './en.ts';
 
 export const ru: Strings = {
-  invoice: 'Счёт',
   test: 'Тест',
   testHint: 'Это тестовый платёж. Деньги не спишутся.',
   pay: (total) => `Оплатить ${total}`,

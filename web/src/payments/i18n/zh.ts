@@ -1,7 +1,6 @@
 import type { Strings } from './en.ts';
 
 export const zh: Strings = {
-  invoice: '账单',
   test: '测试',
   testHint: '这是测试付款，不会实际扣款。',
   pay: (total) => `支付 ${total}`,
