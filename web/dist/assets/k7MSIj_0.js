@@ -1,0 +1,1 @@
+export{Ft as canRefreshToken,Bt as refreshToken}from"./first-EVONgeHH.js";

@@ -1,1 +1,0 @@
-import{Eo as e,Ir as t,Oa as n,Ra as r,ka as i}from"./first-CZo4LxO-.js";import{t as a}from"./kCd3Sy9J.js";import{n as o}from"./kChRzr6I.js";function s({path:[s,c=``,l]}){let u=r.value&&t.value!==`starting`;return e(()=>{u&&(location.replace(s===`link`?i(`encryption`):n(c)),s===`link`?a(c):o(c,l))},[u,s,c,l]),null}export{s as EncryptionLink};

@@ -1,1 +1,0 @@
-export{t as inviteSheet}from"./kD7BQ_vM.js";

@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kVvzFfBI.js","assets/first-CZo4LxO-.js","assets/kXKyaHtl.js","assets/first-2Zym0pr7.css"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kDHh2CBf.js";import{co as n}from"./first-CZo4LxO-.js";var r=await t(t=>e(Object.assign({"./i18n/en.ts":()=>n(()=>import(`./k2r7V0Lf.js`),[]),"./i18n/ru.ts":()=>n(()=>import(`./kVvzFfBI.js`),__vite__mapDeps([0,1,2,3])),"./i18n/zh.ts":()=>n(()=>import(`./kOle39e8.js`),[])}),`./i18n/${t}.ts`,3));export{r as t};

@@ -1,0 +1,1 @@
+export{t as EvidenceContent}from"./k7jFtjF0.js";

@@ -1,1 +1,0 @@
-import{Nr as e,Yt as t,nr as n,sn as r}from"./first-CZo4LxO-.js";function i({dialog:i,says:a,children:o}){return e(`div`,{class:`profile`,children:[e(n,{dialog:i,size:88}),e(`h2`,{dir:`auto`,children:r(i)}),e(`p`,{class:`small soft`,children:t(i)}),a&&e(`p`,{class:`bio`,dir:`auto`,children:a}),o]})}export{i as t};

@@ -1,1 +1,0 @@
-import{$i as e,Dr as t,ca as n}from"./first-CZo4LxO-.js";import{t as r}from"./kCP10G32.js";var i=e=>t(r.switchAsk,r.switchSays(e.user),r.switchAccount,()=>{n(e).then(e=>e?location.reload():a())});function a(){e.value=r.ended.invalid.title}export{i as askToSwitch,a as refuseLink};

@@ -1,1 +1,0 @@
-export{t as AddressBook}from"./kCIm8RX2.js";

@@ -1,1 +1,0 @@
-export{t as EvidenceContent}from"./kXwD0OTk.js";

@@ -1,1 +1,0 @@
-export{t as ShortcutSheet}from"./kBun0ypd.js";

@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kCpQM1gc.js","assets/first-CZo4LxO-.js","assets/kXKyaHtl.js","assets/first-2Zym0pr7.css","assets/kB1-piFE.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kDHh2CBf.js";import{co as n}from"./first-CZo4LxO-.js";var r=await t(t=>e(Object.assign({"./i18n/en.ts":()=>n(()=>import(`./kCpQM1gc.js`),__vite__mapDeps([0,1,2,3])),"./i18n/ru.ts":()=>n(()=>import(`./kB1-piFE.js`),__vite__mapDeps([4,1,2,3])),"./i18n/zh.ts":()=>n(()=>import(`./kByNA_BQ.js`),[])}),`./i18n/${t}.ts`,3));export{r as t};

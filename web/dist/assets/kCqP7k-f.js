@@ -1,1 +1,0 @@
-export{t as Alert,n as LiveBanner}from"./kr9L2_G5.js";

@@ -1,0 +1,1 @@
+export{t as AddressBook}from"./kBXLcc_N.js";

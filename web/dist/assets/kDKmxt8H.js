@@ -1,0 +1,1 @@
+export{t as inviteSheet}from"./kClal8LT.js";

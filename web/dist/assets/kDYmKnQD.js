@@ -1,1 +1,0 @@
-import{t as e}from"./kB8xfghv.js";import{t}from"./kPaGqmso.js";import{Ca as n,Nr as r}from"./first-CZo4LxO-.js";var i=({dialog:i})=>r(e,{dialog:i,group:t(i.conversation_id),first:n.value.at===`tribes`?n.value.path[2]:void 0});export{i as TribeMembers};

@@ -1,0 +1,1 @@
+export{n as uploadAll,r as uploadFile}from"./kBETvdvu.js";

@@ -1,1 +1,0 @@
-export{Nt as canRefreshToken,Rt as refreshToken}from"./first-CZo4LxO-.js";

@@ -1,1 +1,0 @@
-import{Kt as e,Nr as t,jr as n,so as r}from"./first-CZo4LxO-.js";var i=({hasEarlier:i,...a})=>t(`li`,{children:t(`button`,{class:`wide`,onClick:()=>e(a,{hasEarlier:i}),children:[t(n,{name:`flag`}),r.report]})});export{i as t};

@@ -1,0 +1,1 @@
+export{t as MemberTabs}from"./kB1ipajF.js";

@@ -1,1 +1,0 @@
-import{ho as e,vn as t}from"./first-CZo4LxO-.js";var n=e(()=>!t.value.length||t.value.includes(`listed_page`));export{n as t};

@@ -1,1 +1,0 @@
-import{Ra as e,vo as t,yo as n}from"./first-CZo4LxO-.js";var r=n(void 0);async function i(){let e=await fetch(`/map.json`);if(!e.ok)return;let t=await e.json();r.value=t.tile_url?t:null}t(()=>{e.value&&r.value===void 0&&i().catch(()=>{})});export{r as t};
