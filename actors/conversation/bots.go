@@ -29,7 +29,7 @@ func botSees(v entity.Viewer, bot *pb.Member, seq uint64, author string, sent *p
 		return true
 	case entity.IsAutomated(author), sent.Content.GetImage().GetOnce():
 		return false
-	case seq > bot.Since && BotReadsMessages(v, bot):
+	case seq > max(bot.Since, bot.ReadsAfter) && BotReadsMessages(v, bot):
 		return true
 	case HidesMembers(v):
 		return false

@@ -323,6 +323,9 @@ func MembersAfter(v entity.Viewer, after uint64, limit int) (users []string, cur
 func SetRole(tx *entity.Tx, user string, role pb.Role) {
 	key := memberKey(tx, user)
 	m := Members.Edit(tx, key)
+	if entity.IsBot(user) && !BotReadsMessages(tx, m) { // Earlier messages stay hidden, as the member list promised.
+		m.ReadsAfter = tx.Head().Seq
+	}
 	m.Role = role
 	putMember(tx, key, m)
 }

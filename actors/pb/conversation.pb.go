@@ -900,6 +900,7 @@ type Member struct {
 	ChatDeleted   bool   `protobuf:"varint,20,opt,name=chat_deleted,json=chatDeleted,proto3" json:"chat_deleted,omitempty"`       // Whether the member also removed the chat from their list when they last cleared it.
 	LastSentAt    int64  `protobuf:"varint,21,opt,name=last_sent_at,json=lastSentAt,proto3" json:"last_sent_at,omitempty"`        // When the member last sent a message in slow mode, in Unix milliseconds.
 	ReadsMessages bool   `protobuf:"varint,22,opt,name=reads_messages,json=readsMessages,proto3" json:"reads_messages,omitempty"` // For a bot, its setting of that name when it last joined.
+	ReadsAfter    uint64 `protobuf:"varint,23,opt,name=reads_after,json=readsAfter,proto3" json:"reads_after,omitempty"`          // For a bot, the log's latest seq when a promotion last gave it access to messages.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1086,6 +1087,13 @@ func (x *Member) GetReadsMessages() bool {
 		return x.ReadsMessages
 	}
 	return false
+}
+
+func (x *Member) GetReadsAfter() uint64 {
+	if x != nil {
+		return x.ReadsAfter
+	}
+	return 0
 }
 
 // CurrentMember indexes the current members, so that computing an event's audience does not have to scan
@@ -2021,7 +2029,7 @@ const file_actors_conversation_conversation_proto_rawDesc = "" +
 	"\x92\xb5\x18\x06\b(\x10\x02\x18\x01\"8\n" +
 	"\bInterval\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\x04R\x04from\x12\x18\n" +
-	"\athrough\x18\x02 \x01(\x04R\athrough\"\xfd\x06\n" +
+	"\athrough\x18\x02 \x01(\x04R\athrough\"\xa4\a\n" +
 	"\x06Member\x12\x1c\n" +
 	"\x06number\x18\x01 \x01(\rB\x04\xb0\xb5\x18\x01R\x06number\x12\x17\n" +
 	"\auser_id\x18\x02 \x01(\tR\x06userId\x12!\n" +
@@ -2046,7 +2054,9 @@ const file_actors_conversation_conversation_proto_rawDesc = "" +
 	"\fchat_deleted\x18\x14 \x01(\bR\vchatDeleted\x12 \n" +
 	"\flast_sent_at\x18\x15 \x01(\x03R\n" +
 	"lastSentAt\x12+\n" +
-	"\x0ereads_messages\x18\x16 \x01(\bB\x04\xb0\xb5\x18\x01R\rreadsMessages:t\x9a\xb5\x18p\b\x10\x1aDto control who can read and send messages, and to show who sent them*\x1dconversations/<id>/membership0\x01@\x01J\x01\x03X\x01\"\x87\x01\n" +
+	"\x0ereads_messages\x18\x16 \x01(\bB\x04\xb0\xb5\x18\x01R\rreadsMessages\x12%\n" +
+	"\vreads_after\x18\x17 \x01(\x04B\x04\xb0\xb5\x18\x01R\n" +
+	"readsAfter:t\x9a\xb5\x18p\b\x10\x1aDto control who can read and send messages, and to show who sent them*\x1dconversations/<id>/membership0\x01@\x01J\x01\x03X\x01\"\x87\x01\n" +
 	"\rCurrentMember\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\x04R\x04from:b\x9a\xb5\x18^\b\x14\x1a2to deliver messages and updates to current members*\x1dconversations/<id>/membership0\x01@\x01J\x01\x03X\x01\"\\\n" +
 	"\x05Admin:S\x9a\xb5\x18O\b\x1c\x1a#to list a chat’s owner and admins*\x1dconversations/<id>/membership0\x01@\x01J\x01\x03X\x01\"\xa7\x01\n" +

@@ -199,6 +199,7 @@ func (m *Member) CloneVT() *Member {
 	r.ChatDeleted = m.ChatDeleted
 	r.LastSentAt = m.LastSentAt
 	r.ReadsMessages = m.ReadsMessages
+	r.ReadsAfter = m.ReadsAfter
 	if rhs := m.Readable; rhs != nil {
 		tmpContainer := make([]*Interval, len(rhs))
 		for k, v := range rhs {
@@ -908,6 +909,13 @@ func (m *Member) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.ReadsAfter != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.ReadsAfter))
+		i--
+		dAtA[i] = 0x1
+		i--
+		dAtA[i] = 0xb8
 	}
 	if m.ReadsMessages {
 		i--
@@ -2166,6 +2174,9 @@ func (m *Member) SizeVT() (n int) {
 	}
 	if m.ReadsMessages {
 		n += 3
+	}
+	if m.ReadsAfter != 0 {
+		n += 2 + protohelpers.SizeOfVarint(uint64(m.ReadsAfter))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -3959,6 +3970,25 @@ func (m *Member) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.ReadsMessages = bool(v != 0)
+		case 23:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field ReadsAfter", wireType)
+			}
+			m.ReadsAfter = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.ReadsAfter |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

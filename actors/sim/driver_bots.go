@@ -25,7 +25,7 @@ func (d *driver) planBot() (bot, owner entity.Caller, chat uint64) {
 	return bot, owner, open.To.ID
 }
 
-// planBotChat plans a bot that shows both kinds of keyboard, and is sometimes deleted.
+// planBotChat plans a bot that shows both kinds of keyboard, and is deleted if erasures are being simulated.
 func (d *driver) planBotChat() {
 	bot, owner, chat := d.planBot()
 	sendKeyboard := func(kind pb.ReplyMarkup_Kind, button *pb.KeyboardButton) {
@@ -43,7 +43,7 @@ func (d *driver) planBotChat() {
 	d.planOwn(owner, &pb.ChangeBotRequest{BotId: bot.User, Settings: &pb.BotSettings{Name: "Store"}})
 	d.planOwn(owner, &pb.GetBotRequest{BotId: bot.User})
 	d.pause()
-	if d.oneIn(2) {
+	if d.w.check.oracleOff { // The oracle does not model erasure.
 		d.planOwn(owner, &pb.DeleteBotRequest{BotId: bot.User})
 	}
 }

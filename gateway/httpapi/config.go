@@ -12,7 +12,8 @@ import (
 // A Config contains the limits and timeouts of the HTTP API. Start from DefaultConfig.
 type Config struct {
 	// MaxHeaderBytes limits the combined size of the request line and headers. Each connection allocates a
-	// buffer of this size while receiving a request. Default: 8 KiB, the usual limit of proxies.
+	// buffer of this size while receiving a request. Default: 64 KiB, because some bot libraries send
+	// whole messages in the query string.
 	MaxHeaderBytes int `toml:"max_header_bytes"`
 
 	// HeaderTimeout is the time allowed for the headers and the first byte of the body to arrive. It
@@ -48,7 +49,7 @@ type Config struct {
 // DefaultConfig returns the default configuration.
 func DefaultConfig() Config {
 	return Config{
-		MaxHeaderBytes: 8 << 10,
+		MaxHeaderBytes: 64 << 10,
 		HeaderTimeout:  5 * time.Second,
 		BodyTimeout:    15 * time.Second,
 		IdleTimeout:    60 * time.Second,

@@ -214,8 +214,8 @@ func TestBody_OversizeStillGetsResponse(t *testing.T) {
 func TestFraming_HeaderTooLarge(t *testing.T) {
 	t.Parallel()
 	fx := start(t, nil)
-	stream := fx.exchangeRaw(t, "GET / HTTP/1.1\r\nHost: x\r\nX: "+strings.Repeat("x", 9<<10)+"\r\n\r\n")
-	if !strings.HasPrefix(stream, "HTTP/1.1 431 ") || !strings.Contains(stream, `"limit":8192`) {
+	stream := fx.exchangeRaw(t, "GET / HTTP/1.1\r\nHost: x\r\nX: "+strings.Repeat("x", 65<<10)+"\r\n\r\n")
+	if !strings.HasPrefix(stream, "HTTP/1.1 431 ") || !strings.Contains(stream, `"limit":65536`) {
 		t.Errorf("answer = %q, want 431 with the limit", stream)
 	}
 }

@@ -164,11 +164,14 @@ var trials = []accessCase{
 	{"Translations.Transcribe", about("edit", nil), "unsupported unsupported unsupported unsupported unsupported"},
 	{"Pins.Pin", about("edit", nil), "ok ok denied not_found not_found"},
 	{"Pins.List", of(nil), "ok ok ok ok not_found"},
+	{"Bots.Menu", of(nil), "ok ok ok not_found not_found"},
+	{"Bots.Disclosed", of(object{"bot_id": "bot~shop_bot"}), "ok ok ok not_found not_found"},
+	{"Bots.Press", poll(object{"data": "x"}), "not_found not_found not_found not_found not_found"}, // A poll has no buttons.
 	{"Pins.Unpin", about("edit", nil), "ok ok denied not_found not_found"},
 	{"Receipts.MarkRead", about("edit", nil), "ok ok ok not_found not_found"},
 	{"Receipts.MarkDelivered", about("edit", nil), "ok ok ok not_found not_found"},
 	{"Receipts.Readers", about("edit", nil), "ok denied denied not_found not_found"},
-	{"Payments.Form", poll(nil), "not_found not_found not_found not_found not_found"}, // A poll is not an invoice.
+	{"Payments.Form", poll(nil), "not_found not_found not_found not_found not_found"},  // A poll is not an invoice.
 	{"Payments.Begin", poll(nil), "not_found not_found not_found not_found not_found"}, // A poll is not an invoice.
 	{"Polls.Create", of(object{"question": "where?", "options": []string{"here"}}), "ok ok ok not_found not_found"},
 	{"Polls.Vote", poll(object{"options": []uint32{1}}), "ok ok ok not_found not_found"},

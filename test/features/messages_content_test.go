@@ -73,6 +73,7 @@ func TestMessages_CustomContentIsValidatedEverywhere(t *testing.T) {
 		"Timers.ChangeScheduled": func(c *pb.Content) proto.Message {
 			return &pb.ChangeScheduledRequest{ConversationId: team, Id: waiting.Id, Content: c}
 		},
+		"Albums.Add": func(*pb.Content) proto.Message { return nil }, // It discards the entities of captions.
 		"Rooms.Send": func(c *pb.Content) proto.Message { return &pb.SendToRoomRequest{ConversationId: room, Content: c} },
 		"Reports.Send": func(c *pb.Content) proto.Message {
 			return &pb.SendReportRequest{ConversationId: room, UserId: reported.User, Reason: pb.Case_SPAM, RoomMessage: c}

@@ -37,6 +37,7 @@ func TestBotAPI_AcceptsEveryEncoding(t *testing.T) {
 		{"close", asParts, "--B--\r\n", `"result":true`},
 		{"sendMessage", asJSON, `{"chat_id":"CHAT","text":7,"entities":"null","reply_markup":` + keyboard + `}`, `[[{"text":"1","callback_data":"2"}]]`},
 		{"sendMessage?chat_id=CHAT", asForm, "text=null&protect_content=False&reply_markup=" + keyboard, `"text":"null","reply_markup"`},
+		{"sendMessage?chat_id=CHAT&text=" + strings.Repeat("%E4%B8%AD", 4096), asForm, "", `中中"`}, // as pyTelegramBotAPI does
 		{"sendMessage", asForm, "chat_id=CHAT&text=90% full; act&reply_to_message_id=", `"text":"90% full; act"`},
 		{"sendMessage", asParts, part + "chat_id\r\n\r\nCHAT" + part + "f; filename=a b\r\n\r\n" + strings.Repeat("x", 2<<20) + part + "text\r\n\r\n[1]\r\n--B--\r\n", `"text":"[1]"`},
 	} {

@@ -306,7 +306,7 @@ browserTest('two people become friends: one asks a question, the other answers i
   await ann.page.getByRole('button', { name: 'Friend requests' }).click();
   await ann.page.getByRole('radio', { name: 'Review answers' }).check();
   await ann.page.getByRole('textbox', { name: 'Question 1' }).fill('Where did we meet?');
-  await ann.page.getByRole('button', { name: 'Save' }).click();
+  await ann.page.getByRole('button', { name: 'Save', exact: true }).click();
   await ann.page.getByRole('button', { name: 'Friend requests Review answers' }).waitFor();
 
   await bob.row('Ann').waitFor();
