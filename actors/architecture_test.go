@@ -39,7 +39,9 @@ const (
 // simulation, and that of a gateway runs the host.
 var imports = map[string]string{
 	"geo":                         "",
-	"storage":                     "",
+	"storage":                     "storage/cryptfs storage/keyring",
+	"storage/cryptfs":             "storage/keyring",
+	"storage/keyring":             "storage/keyfile",
 	"storage/keyfile":             "",
 	"storage/objects":             "",
 	"storage/objects/objectstest": "storage/objects", // Only for tests: no package may import it.

@@ -10,6 +10,8 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/bloom"
 	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"kith/storage/keyring"
 )
 
 // ExitFault is the process exit code after a fatal storage error.
@@ -23,6 +25,9 @@ type Config struct {
 	// Dir is the store's directory. It is created if it does not exist. It must contain
 	// nothing else.
 	Dir string
+
+	// Keys encrypts the store. It must be nil for an existing store that is not encrypted.
+	Keys *keyring.Keyring
 
 	// MustExist makes Open fail if there is no store, instead of creating one.
 	MustExist bool

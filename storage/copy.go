@@ -18,31 +18,31 @@ type CopyProgress struct {
 }
 
 // Copy durably copies a checkpoint or a stopped server's store into an empty or new directory. If progress
-// is not nil, it is called after each file.
+// is not nil, it is called after each file. The two locations can have different keyrings.
 //
 // The copy gets a new incarnation when it is opened, which invalidates clients' positions, because its
 // history diverges from the original's. If Copy is interrupted, Open rejects the destination instead of
 // creating an empty store there.
-func Copy(from, to string, progress func(CopyProgress)) (done CopyProgress, err error) {
-	cfg := Config{Dir: from, ReadOnly: true}
+func Copy(from, to Location, progress func(CopyProgress)) (done CopyProgress, err error) {
+	cfg := Config{Dir: from.Dir, Keys: from.Keys, ReadOnly: true}
 	cfg.setDefaults()
 	dir, err := openDir(&cfg)
 	if err != nil {
-		return done, fmt.Errorf("open the store in %s: %w", from, err)
+		return done, fmt.Errorf("open the store in %s: %w", from.Dir, err)
 	}
 	defer func() { err = errors.Join(err, dir.lock.Close()) }()
-	err = createDirAtomically(cfg.disk(), to, func(draft string) (err error) {
-		done, err = copyFiles(cfg.Dir, draft, progress)
+	err = createDirAtomically(vfs.Default, to.Dir, func(draft string) (err error) {
+		done, err = copyFiles(from, Location{draft, to.Keys}, progress)
 		if err != nil {
 			return err
 		}
 		// Write the identity file last, because it marks the copy as complete.
 		id := dir.found
 		id.incarnation = 0
-		return writeIdentity(cfg.disk(), draft, identityFile, id)
+		return writeIdentity(to.disk(), draft, identityFile, id)
 	})
 	if err != nil {
-		return done, fmt.Errorf("copy the store to %s: %w", to, err)
+		return done, fmt.Errorf("copy the store to %s: %w", to.Dir, err)
 	}
 	return done, nil
 }
@@ -94,8 +94,8 @@ func makeDirWithParent(disk vfs.FS, dir string) error {
 }
 
 // copyFiles copies the files of a store, except its identity.
-func copyFiles(from, to string, progress func(CopyProgress)) (done CopyProgress, err error) {
-	files, err := os.ReadDir(from)
+func copyFiles(from, to Location, progress func(CopyProgress)) (done CopyProgress, err error) {
+	files, err := os.ReadDir(from.Dir)
 	if err != nil {
 		return done, err
 	}
@@ -103,7 +103,7 @@ func copyFiles(from, to string, progress func(CopyProgress)) (done CopyProgress,
 		if allowedInNewStore(f.Name()) || f.Name() == identityFile || !f.Type().IsRegular() {
 			continue
 		}
-		n, err := copyFile(filepath.Join(from, f.Name()), filepath.Join(to, f.Name()))
+		n, err := copyFile(from, to, f.Name())
 		if err != nil {
 			return done, err
 		}
@@ -117,18 +117,18 @@ func copyFiles(from, to string, progress func(CopyProgress)) (done CopyProgress,
 }
 
 // copyFile copies a file and syncs its content, but not its directory.
-func copyFile(from, to string) (n int64, err error) {
-	in, err := os.Open(from)
+func copyFile(from, to Location, name string) (n int64, err error) {
+	in, err := from.disk().Open(filepath.Join(from.Dir, name), vfs.SequentialReadsOption)
 	if err != nil {
 		return 0, err
 	}
 	defer func() { err = errors.Join(err, in.Close()) }()
-	return writeFile(to, in)
+	return writeFile(to, name, in)
 }
 
 // writeFile creates a file and syncs its content, but not its directory.
-func writeFile(to string, in io.Reader) (n int64, err error) {
-	out, err := os.OpenFile(to, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+func writeFile(to Location, name string, in io.Reader) (n int64, err error) {
+	out, err := to.disk().Create(filepath.Join(to.Dir, name), vfs.WriteCategoryUnspecified)
 	if err != nil {
 		return 0, err
 	}

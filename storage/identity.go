@@ -186,6 +186,9 @@ func (dir *directory) inspect(cfg *Config, disk vfs.FS) error {
 		if dir.found, err = readIdentity(disk, disk.PathJoin(cfg.Dir, identityFile)); err != nil {
 			return err
 		}
+		if err := checkKeys(disk, cfg.Dir); err != nil {
+			return err
+		}
 		if dir.found.copied && dir.found.incarnation != 0 && !cfg.ReadOnly {
 			if !cfg.scratch { // The copy may be older than what clients have already received.
 				cfg.Logger.Warn("store was copied or restored; clients must resync", "dir", cfg.Dir)
@@ -391,23 +394,38 @@ func (id *identity) encode() []byte {
 	for _, f := range id.files {
 		b = fmt.Appendf(b, "file %s %d %08x\n", f.name, f.bytes, f.sum)
 	}
+	return withChecksum(b)
+}
+
+func withChecksum(b []byte) []byte {
 	return fmt.Appendf(b, "crc32c %08x\n", crc32.Checksum(b, castagnoli))
 }
 
-// parseIdentity decodes an identity file. It verifies the checksum first, so that a flipped bit is
-// reported as corruption and not as a version mismatch.
-func parseIdentity(b []byte) (id identity, err error) {
+// identityBody returns the lines between the format and the checksum. It verifies the checksum first, so
+// that a flipped bit is reported as corruption and not as a version mismatch.
+func identityBody(b []byte) ([]byte, error) {
 	cut := bytes.LastIndex(b, []byte("crc32c "))
 	if cut < 0 || string(b[cut:]) != fmt.Sprintf("crc32c %08x\n", crc32.Checksum(b[:cut], castagnoli)) {
-		return id, fmt.Errorf("%w: the %s file has a checksum mismatch", ErrDamaged, identityFile)
+		return nil, fmt.Errorf("%w: the %s file has a checksum mismatch", ErrDamaged, identityFile)
 	}
-	in := bytes.NewReader(b[:cut])
-	if _, err := fmt.Fscanf(in, "kith store\nformat %d\n", &id.format); err != nil {
-		return id, fmt.Errorf("%w: cannot parse the %s file: %w", ErrDamaged, identityFile, err)
+	in, format := bytes.NewBuffer(b[:cut]), uint64(0)
+	if _, err := fmt.Fscanf(in, "kith store\nformat %d\n", &format); err != nil {
+		return nil, fmt.Errorf("%w: cannot parse the %s file: %w", ErrDamaged, identityFile, err)
 	}
-	if id.format != FormatVersion {
-		return id, fmt.Errorf("%w: the store has format %d, but this version requires format %d", ErrVersion, id.format, FormatVersion)
+	if format != FormatVersion {
+		return nil, fmt.Errorf("%w: the store has format %d, but this version requires format %d", ErrVersion, format, FormatVersion)
 	}
+	return in.Bytes(), nil
+}
+
+// parseIdentity is the inverse of encode.
+func parseIdentity(b []byte) (id identity, err error) {
+	body, err := identityBody(b)
+	if err != nil {
+		return id, err
+	}
+	id.format = FormatVersion
+	in := bytes.NewReader(body)
 	secret := []byte(nil)
 	_, err = fmt.Fscanf(in, "incarnation %x\nsecret %x\nplace %d %d\n", &id.incarnation, &secret, &id.place.dir, &id.place.file)
 	for copy(id.secret[:], secret); err == nil && in.Len() > 0; {
@@ -438,6 +456,7 @@ func checkFormat(disk vfs.FS, dir string) error {
 }
 
 func readIdentity(disk vfs.FS, path string) (identity, error) {
+	disk, keys := unwrapEncryption(disk)
 	f, err := disk.Open(path)
 	if err != nil {
 		return identity{}, err
@@ -447,20 +466,21 @@ func readIdentity(disk vfs.FS, path string) (identity, error) {
 	if err = errors.Join(err, placeErr, f.Close()); err != nil {
 		return identity{}, err
 	}
-	id, err := parseIdentity(b)
+	id, err := unsealIdentity(b, keys)
 	id.copied = id.place != here
 	return id, err
 }
 
 // writeIdentity atomically and durably writes id to the named file in dir.
 func writeIdentity(disk vfs.FS, dir, name string, id identity) error {
+	disk, keys := unwrapEncryption(disk)
 	path := disk.PathJoin(dir, name)
 	f, err := disk.Create(path+TempSuffix, vfs.WriteCategoryUnspecified)
 	if err != nil {
 		return err
 	}
 	if id.place, err = fileIDOf(disk, dir, f); err == nil {
-		_, err = f.Write(id.encode())
+		_, err = f.Write(sealIdentity(id, keys))
 	}
 	if err == nil {
 		err = f.Sync()

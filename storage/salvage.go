@@ -28,8 +28,8 @@ const groupBytes = 4 << 20
 //
 // If older is true, Salvage fills each gap from the intact SSTables, which may contain outdated versions
 // of the rows.
-func Salvage(from, to string, older bool, lost func(Gap), bad func(file string, err error), progress func(SalvageProgress)) (done SalvageProgress, err error) {
-	cfg := Config{Dir: from, Salvage: bad, Logger: slog.New(slog.DiscardHandler)}
+func Salvage(from, to Location, older bool, lost func(Gap), bad func(file string, err error), progress func(SalvageProgress)) (done SalvageProgress, err error) {
+	cfg := Config{Dir: from.Dir, Keys: from.Keys, Salvage: bad, Logger: slog.New(slog.DiscardHandler)}
 	source, err := Open(cfg)
 	if err != nil {
 		return done, err
@@ -39,8 +39,8 @@ func Salvage(from, to string, older bool, lost func(Gap), bad func(file string, 
 			err = errors.Join(err, closed)
 		}
 	}()
-	err = createDirAtomically(source.cfg.disk(), to, func(draft string) (err error) {
-		made, err := Open(Config{Dir: draft, Logger: cfg.Logger, secret: source.Secret()})
+	err = createDirAtomically(vfs.Default, to.Dir, func(draft string) (err error) {
+		made, err := Open(Config{Dir: draft, Keys: to.Keys, Logger: cfg.Logger, secret: source.Secret()})
 		if err != nil {
 			return err
 		}

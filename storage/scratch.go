@@ -31,15 +31,15 @@ type Scratch struct {
 const scratchShare = 8
 
 // OpenScratch opens the store in cfg.Dir, replacing it with an empty store if it is unusable. from is the
-// store that its rows are derived from.
+// store that its rows are derived from, and whose keyring it shares.
 func OpenScratch(cfg Config, from *DB) (*Scratch, error) {
 	const leastMemTable = 1 << 20
 	cfg.CacheBytes, cfg.MemTableBytes = from.cfg.CacheBytes/scratchShare, max(leastMemTable, from.cfg.MemTableBytes/scratchShare)
-	cfg.scratch = true
+	cfg.scratch, cfg.Keys = true, from.cfg.Keys
 	cfg.setDefaults()
 	s := &Scratch{cfg: cfg, from: from, endPurge: func() {}}
 	var err error
-	if s.db, err = Open(cfg); err == nil || errors.Is(err, ErrInUse) || errors.Is(err, ErrStuck) || errors.Is(err, ErrFull) {
+	if s.db, err = Open(cfg); err == nil || errors.Is(err, ErrInUse) || errors.Is(err, ErrStuck) || errors.Is(err, ErrFull) || isKeyError(err) {
 		return s, err
 	}
 	cfg.Logger.Warn("failed to open derived data; discarding and rebuilding it", "error", err)

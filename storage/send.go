@@ -13,8 +13,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// Send writes a snapshot of the store as a tar archive, for another node to Receive. It creates a
-// temporary checkpoint in dir, which must not exist.
+// Send writes a snapshot of the store as a tar archive, for another node to Receive. The archive is not
+// encrypted. Send creates a temporary checkpoint in dir, which must not exist.
 func (d *DB) Send(to io.Writer, dir string) (err error) {
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 	if err := d.Checkpoint(dir); err != nil {
@@ -26,17 +26,29 @@ func (d *DB) Send(to io.Writer, dir string) (err error) {
 	}
 	buffered := bufio.NewWriterSize(to, tableWriteBytes)
 	out := tar.NewWriter(buffered)
-	// Send the identity file last, because it marks the snapshot as complete.
-	for _, name := range append(slices.DeleteFunc(names, func(name string) bool { return name == identityFile }), identityFile) {
-		if err := sendFile(out, dir, name); err != nil {
+	for _, name := range slices.DeleteFunc(names, func(name string) bool { return name == identityFile }) {
+		if err := sendFile(out, d.cfg.disk(), dir, name); err != nil {
 			return err
 		}
 	}
-	return errors.Join(out.Close(), buffered.Flush())
+	// Send the identity file last, because it marks the snapshot as complete.
+	return errors.Join(sendIdentity(out, d.cfg.disk(), dir), out.Close(), buffered.Flush())
 }
 
-func sendFile(to *tar.Writer, dir, name string) error {
-	f, err := os.Open(filepath.Join(dir, name))
+func sendIdentity(to *tar.Writer, disk vfs.FS, dir string) error {
+	id, err := readIdentity(disk, filepath.Join(dir, identityFile))
+	if err != nil {
+		return err
+	}
+	text := id.encode()
+	if err = to.WriteHeader(&tar.Header{Name: identityFile, Size: int64(len(text)), Mode: 0o600}); err == nil {
+		_, err = to.Write(text)
+	}
+	return err
+}
+
+func sendFile(to *tar.Writer, disk vfs.FS, dir, name string) error {
+	f, err := disk.Open(filepath.Join(dir, name), vfs.SequentialReadsOption)
 	if err != nil {
 		return err
 	}
@@ -52,8 +64,8 @@ func sendFile(to *tar.Writer, dir, name string) error {
 
 // Receive durably unpacks a snapshot from Send into a new directory. Pass the sender's incarnation: unlike
 // a restored backup, a replica continues the same history.
-func Receive(from io.Reader, dir string, incarnation uint64) error {
-	if err := makeDir(&Config{Dir: dir}, vfs.Default); err != nil {
+func Receive(from io.Reader, to Location, incarnation uint64) error {
+	if err := makeDir(&Config{Dir: to.Dir}, vfs.Default); err != nil {
 		return err
 	}
 	for in := tar.NewReader(from); ; {
@@ -64,15 +76,15 @@ func Receive(from io.Reader, dir string, incarnation uint64) error {
 		case file.Name != filepath.Base(file.Name) || !filepath.IsLocal(file.Name):
 			return fmt.Errorf("the snapshot contains an invalid file name: %q", file.Name)
 		case file.Name == identityFile:
-			return receiveIdentity(in, dir, incarnation)
+			return receiveIdentity(in, to, incarnation)
 		}
-		if _, err := writeFile(filepath.Join(dir, file.Name), in); err != nil {
+		if _, err := writeFile(to, file.Name, in); err != nil {
 			return fmt.Errorf("receive a snapshot: %w", err)
 		}
 	}
 }
 
-func receiveIdentity(from io.Reader, dir string, incarnation uint64) error {
+func receiveIdentity(from io.Reader, to Location, incarnation uint64) error {
 	text, err := io.ReadAll(io.LimitReader(from, maxIdentityBytes))
 	if err != nil {
 		return err
@@ -81,7 +93,7 @@ func receiveIdentity(from io.Reader, dir string, incarnation uint64) error {
 	if id.incarnation = incarnation; err != nil {
 		return err
 	}
-	return errors.Join(syncDir(vfs.Default, dir), writeIdentity(vfs.Default, dir, identityFile, id))
+	return errors.Join(syncDir(vfs.Default, to.Dir), writeIdentity(to.disk(), to.Dir, identityFile, id))
 }
 
 // Reincarnate gives the store a new incarnation, as a restore would. It must not run concurrently with any

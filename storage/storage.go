@@ -24,6 +24,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"kith/actors/entity"
+	"kith/storage/cryptfs"
 )
 
 // DB is an ordered key-value store that one process at a time can open. It is safe for concurrent use;
@@ -75,7 +76,8 @@ var (
 )
 
 // Open opens or creates the store in cfg.Dir. Problems that an operator can fix are reported as ErrInUse,
-// ErrForeign, ErrVersion, ErrDamaged, ErrMissing or ErrFull.
+// ErrForeign, ErrVersion, ErrDamaged, ErrMissing, ErrFull, ErrKeyRequired, ErrNotEncrypted or
+// keyring.ErrUnknownKey.
 //
 // After an error that leaves Pebble running (ErrStuck or a disk failure), the directory stays locked until
 // the process exits.
@@ -195,7 +197,8 @@ func (d *DB) translateOpenError(err error) error {
 	switch {
 	case errors.Is(err, pebble.ErrDBDoesNotExist), errors.Is(err, pebble.ErrDBNotPristine):
 		return fmt.Errorf("%w: data files or markers are missing: %w", ErrDamaged, err)
-	case pebble.IsCorruptionError(err), errors.Is(err, fs.ErrNotExist), err != nil && damageTexts.MatchString(err.Error()):
+	case pebble.IsCorruptionError(err), errors.Is(err, fs.ErrNotExist), errors.Is(err, cryptfs.ErrDamagedHeader),
+		err != nil && damageTexts.MatchString(err.Error()):
 		return fmt.Errorf("%w: %s: %w", ErrDamaged, *d.files.lastOpened.Load(), err)
 	default:
 		return err
@@ -349,10 +352,14 @@ func (d *DB) Close() error {
 	return errors.Join(err, d.lock.Close())
 }
 
-// disk returns c.FS, or the operating system's file system if c.FS is nil.
+// disk returns c.FS or the operating system's file system, with encryption if c.Keys is set.
 func (c *Config) disk() vfs.FS {
-	if c.FS == nil {
-		return vfs.Default
+	disk := c.FS
+	if disk == nil {
+		disk = vfs.Default
 	}
-	return c.FS
+	if c.Keys == nil {
+		return disk
+	}
+	return cryptfs.FS{FS: disk, Keys: c.Keys}
 }

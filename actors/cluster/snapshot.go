@@ -111,7 +111,7 @@ func fetchInto(ctx context.Context, l *transport, c *identity, addr, dir string)
 	if err != nil {
 		return err
 	}
-	return errors.Join(storage.Receive(stallReader{resp.Body, stalled}, dir, c.Cluster), resp.Body.Close())
+	return errors.Join(storage.Receive(stallReader{resp.Body, stalled}, storage.Location{Dir: dir}, c.Cluster), resp.Body.Close())
 }
 
 // stallReader resets a stall timer on each read.

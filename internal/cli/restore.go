@@ -146,7 +146,7 @@ func (c *RestoreCmd) restore(src string, out, terminal io.Writer) error {
 	}
 	to := filepath.Join(c.Dest, datadir.Store)
 	far := &progress{out: terminal}
-	done, err := storage.Copy(from, to, func(so storage.CopyProgress) { far.show("%d files, %d MiB", so.Files, so.Bytes>>20) })
+	done, err := storage.Copy(storage.Location{Dir: from}, storage.Location{Dir: to}, func(so storage.CopyProgress) { far.show("%d files, %d MiB", so.Files, so.Bytes>>20) })
 	far.clear()
 	if err != nil {
 		return err
@@ -329,7 +329,7 @@ func (c *RestoreCmd) salvage(from string, objects httpapi.BackupFiles, out, term
 	result := salvageReport{From: c.Src, DataDir: c.Dest, Lost: []string{}, Objects: objects}
 	lost := func(text string) { result.Lost = append(result.Lost, text) }
 	var err error
-	result.SalvageProgress, err = storage.Salvage(from, filepath.Join(c.Dest, datadir.Store), c.Older,
+	result.SalvageProgress, err = storage.Salvage(storage.Location{Dir: from}, storage.Location{Dir: filepath.Join(c.Dest, datadir.Store)}, c.Older,
 		func(l storage.Gap) { lost(lostText(l)) },
 		func(_ string, err error) { lost(err.Error()) },
 		func(so storage.SalvageProgress) { far.show("%d rows, %d MiB", so.Rows, so.Bytes>>20) })

@@ -23,6 +23,7 @@ import (
 	"kith/internal/service/push"
 	"kith/internal/service/signin"
 	"kith/internal/service/translate"
+	"kith/storage/keyring"
 )
 
 // Config holds a server's settings. The toml tags are the keys in the configuration file. The environment
@@ -48,6 +49,10 @@ type Config struct {
 	Operator Operator `toml:"operator"`
 	// Storage configures the store's memory and disk usage.
 	Storage Storage `toml:"storage"`
+	// Encryption configures encryption at rest. See /docs/encryption-at-rest.
+	Encryption keyring.Config `toml:"encryption"`
+	// Keyring is set by Unlock, unless the data directory is not encrypted.
+	Keyring *keyring.Keyring `toml:"-"`
 	// Cluster configures replication across nodes. A single server needs none of these settings, and `kith
 	// cluster invite` can turn it into a cluster without a restart.
 	Cluster cluster.Settings `toml:"cluster"`
@@ -272,6 +277,7 @@ func Default() Config {
 		Cluster:         cluster.DefaultSettings(),
 		HTTP:            httpapi.DefaultConfig(),
 		Files:           files.DefaultConfig(),
+		Encryption:      keyring.Config{Enabled: true},
 		Backup:          backup.DefaultConfig(),
 		Log:             Log{Level: slog.LevelInfo, Format: "text"},
 		ShutdownTimeout: 10 * time.Second,

@@ -79,6 +79,7 @@ func (c Config) Validate() error {
 	k.lines("files.", c.Files.Validate())
 	k.lines("files.s3.", c.Files.S3.Validate())
 	k.lines("link_previews.", c.LinkPreviews.Validate())
+	k.lines("encryption.", c.Encryption.Validate())
 	k.lines("backup.", c.Backup.Validate())
 	k.lines("backup.s3.", c.Backup.S3.Validate())
 	for _, origin := range c.Origins {

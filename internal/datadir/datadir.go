@@ -32,6 +32,8 @@ const (
 	PurgedFile    = "purged.txt"    // purge scheduling state
 	TenantsFile   = "tenants.txt"   // one name per line
 	RehearsalFile = "rehearsal.txt" // marks a test copy
+
+	EncryptionKeyFile = "_encryption.key" // in Keys; the default key holder. No tenant can have this name.
 )
 
 // besideStore lists the entries allowed in a data directory that has no store.
