@@ -384,6 +384,7 @@ type EncryptedFileProgressRequest struct {
 	Id            string                 `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
 	Received      uint64                 `protobuf:"varint,3,opt,name=received,proto3" json:"received,omitempty"`
 	Hash          []byte                 `protobuf:"bytes,4,opt,name=hash,proto3" json:"hash,omitempty"` // See FileProgressRequest.
+	Key           []byte                 `protobuf:"bytes,5,opt,name=key,proto3" json:"key,omitempty"`   // See FileProgressRequest.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -442,6 +443,13 @@ func (x *EncryptedFileProgressRequest) GetReceived() uint64 {
 func (x *EncryptedFileProgressRequest) GetHash() []byte {
 	if x != nil {
 		return x.Hash
+	}
+	return nil
+}
+
+func (x *EncryptedFileProgressRequest) GetKey() []byte {
+	if x != nil {
+		return x.Key
 	}
 	return nil
 }
@@ -733,6 +741,8 @@ type EncryptedFile struct {
 	Checksums       []uint32               `protobuf:"fixed32,5,rep,packed,name=checksums,proto3" json:"checksums,omitempty"`                // See FileMetadata.
 	Received        uint64                 `protobuf:"varint,6,opt,name=received,proto3" json:"received,omitempty"`                          // The durable bytes. It equals `bytes` once the file is complete.
 	UploadUntil     int64                  `protobuf:"varint,7,opt,name=upload_until,json=uploadUntil,proto3" json:"upload_until,omitempty"` // When the unfinished upload is deleted: a full hour in Unix milliseconds, or 0.
+	Key             []byte                 `protobuf:"bytes,8,opt,name=key,proto3" json:"key,omitempty"`                                     // See OwnFile.
+	Object          string                 `protobuf:"bytes,9,opt,name=object,proto3" json:"object,omitempty"`                               // The name of the object, if Files.ReplaceObject has changed it.
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -816,6 +826,20 @@ func (x *EncryptedFile) GetUploadUntil() int64 {
 	return 0
 }
 
+func (x *EncryptedFile) GetKey() []byte {
+	if x != nil {
+		return x.Key
+	}
+	return nil
+}
+
+func (x *EncryptedFile) GetObject() string {
+	if x != nil {
+		return x.Object
+	}
+	return ""
+}
+
 var File_actors_feature_files_encrypted_files_proto protoreflect.FileDescriptor
 
 const file_actors_feature_files_encrypted_files_proto_rawDesc = "" +
@@ -842,12 +866,13 @@ const file_actors_feature_files_encrypted_files_proto_rawDesc = "" +
 	"expires_at\x18\x01 \x01(\x03R\texpiresAt\">\n" +
 	"\x16EncryptedUploadRequest\x12\x14\n" +
 	"\x05shard\x18\x01 \x01(\tR\x05shard\x12\x0e\n" +
-	"\x02id\x18\x02 \x01(\tR\x02id\"t\n" +
+	"\x02id\x18\x02 \x01(\tR\x02id\"\x8b\x01\n" +
 	"\x1cEncryptedFileProgressRequest\x12\x14\n" +
 	"\x05shard\x18\x01 \x01(\tR\x05shard\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x1a\n" +
 	"\breceived\x18\x03 \x01(\x04R\breceived\x12\x12\n" +
-	"\x04hash\x18\x04 \x01(\fR\x04hash\"t\n" +
+	"\x04hash\x18\x04 \x01(\fR\x04hash\x12\x15\n" +
+	"\x03key\x18\x05 \x01(\fB\x03\x80\x01\x01R\x03key\"t\n" +
 	"\x1aFinishEncryptedFileRequest\x12\x14\n" +
 	"\x05shard\x18\x01 \x01(\tR\x05shard\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x1c\n" +
@@ -864,7 +889,7 @@ const file_actors_feature_files_encrypted_files_proto_rawDesc = "" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12!\n" +
 	"\fdelete_token\x18\x03 \x01(\tR\vdeleteToken\",\n" +
 	"\x1aExpireEncryptedFileRequest\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\tR\x02id\"\xac\x02\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\"\xdb\x02\n" +
 	"\rEncryptedFile\x12\x14\n" +
 	"\x05bytes\x18\x01 \x01(\x04R\x05bytes\x12\x1d\n" +
 	"\n" +
@@ -873,7 +898,9 @@ const file_actors_feature_files_encrypted_files_proto_rawDesc = "" +
 	"\acontent\x18\x04 \x01(\tR\acontent\x12\x1c\n" +
 	"\tchecksums\x18\x05 \x03(\aR\tchecksums\x12\x1a\n" +
 	"\breceived\x18\x06 \x01(\x04R\breceived\x12!\n" +
-	"\fupload_until\x18\a \x01(\x03R\vuploadUntil:C\x9a\xb5\x18?\b\xd8\x06\x1a-to deliver the attachments of encrypted chats0\x03@\x01J\x01\bR\x02idX\x012\xe3\a\n" +
+	"\fupload_until\x18\a \x01(\x03R\vuploadUntil\x12\x15\n" +
+	"\x03key\x18\b \x01(\fB\x03\x80\x01\x01R\x03key\x12\x16\n" +
+	"\x06object\x18\t \x01(\tR\x06object:C\x9a\xb5\x18?\b\xd8\x06\x1a-to deliver the attachments of encrypted chats0\x03@\x01J\x01\bR\x02idX\x012\xe3\a\n" +
 	"\x0eEncryptedFiles\x12Z\n" +
 	"\x05Begin\x12\".kith.v1.BeginEncryptedFileRequest\x1a#.kith.v1.BeginEncryptedFileResponse\"\b\x8a\xb5\x18\x04@\x01`\x01\x12]\n" +
 	"\x06Delete\x12#.kith.v1.DeleteEncryptedFileRequest\x1a$.kith.v1.DeleteEncryptedFileResponse\"\b\x8a\xb5\x18\x04@\x01`\x01\x12f\n" +

@@ -70,7 +70,7 @@ func (x FileMetadata_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use FileMetadata_Kind.Descriptor instead.
 func (FileMetadata_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{69, 0}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{73, 0}
 }
 
 type OwnFile_State int32
@@ -122,7 +122,7 @@ func (x OwnFile_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use OwnFile_State.Descriptor instead.
 func (OwnFile_State) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{70, 0}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{74, 0}
 }
 
 type BeginFileRequest struct {
@@ -1153,6 +1153,7 @@ type FileProgressRequest struct {
 	// The SHA-256 of the object that is about to be stored. Every attempt to complete this upload must
 	// report the same hash.
 	Hash          []byte `protobuf:"bytes,3,opt,name=hash,proto3" json:"hash,omitempty"`
+	Key           []byte `protobuf:"bytes,4,opt,name=key,proto3" json:"key,omitempty"` // If set, the request only proposes a key. An upload with a key or data ignores it.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1204,6 +1205,13 @@ func (x *FileProgressRequest) GetReceived() uint64 {
 func (x *FileProgressRequest) GetHash() []byte {
 	if x != nil {
 		return x.Hash
+	}
+	return nil
+}
+
+func (x *FileProgressRequest) GetKey() []byte {
+	if x != nil {
+		return x.Key
 	}
 	return nil
 }
@@ -2085,6 +2093,7 @@ type LocateFileResponse struct {
 	Object        string                 `protobuf:"bytes,1,opt,name=object,proto3" json:"object,omitempty"`
 	Metadata      *FileMetadata          `protobuf:"bytes,2,opt,name=metadata,proto3" json:"metadata,omitempty"`
 	Name          string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"` // Empty if the caller may not see the file name.
+	Key           []byte                 `protobuf:"bytes,4,opt,name=key,proto3" json:"key,omitempty"`   // See OwnFile.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2138,6 +2147,13 @@ func (x *LocateFileResponse) GetName() string {
 		return x.Name
 	}
 	return ""
+}
+
+func (x *LocateFileResponse) GetKey() []byte {
+	if x != nil {
+		return x.Key
+	}
+	return nil
 }
 
 type FindFileRequest struct {
@@ -2981,6 +2997,7 @@ type RetainBlobRequest struct {
 	Content       string                 `protobuf:"bytes,1,opt,name=content,proto3" json:"content,omitempty"`
 	Object        string                 `protobuf:"bytes,2,opt,name=object,proto3" json:"object,omitempty"`
 	Bytes         uint64                 `protobuf:"varint,3,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	Key           []byte                 `protobuf:"bytes,4,opt,name=key,proto3" json:"key,omitempty"` // See OwnFile.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3034,6 +3051,13 @@ func (x *RetainBlobRequest) GetBytes() uint64 {
 		return x.Bytes
 	}
 	return 0
+}
+
+func (x *RetainBlobRequest) GetKey() []byte {
+	if x != nil {
+		return x.Key
+	}
+	return nil
 }
 
 type RetainBlobResponse struct {
@@ -3216,6 +3240,7 @@ type GetBlobResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Object        string                 `protobuf:"bytes,1,opt,name=object,proto3" json:"object,omitempty"`
 	Bytes         uint64                 `protobuf:"varint,2,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	Key           []byte                 `protobuf:"bytes,3,opt,name=key,proto3" json:"key,omitempty"` // See OwnFile.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3264,6 +3289,253 @@ func (x *GetBlobResponse) GetBytes() uint64 {
 	return 0
 }
 
+func (x *GetBlobResponse) GetKey() []byte {
+	if x != nil {
+		return x.Key
+	}
+	return nil
+}
+
+type ObjectReplacement struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	OldObject     string                 `protobuf:"bytes,1,opt,name=old_object,json=oldObject,proto3" json:"old_object,omitempty"`
+	NewObject     string                 `protobuf:"bytes,2,opt,name=new_object,json=newObject,proto3" json:"new_object,omitempty"`
+	Key           []byte                 `protobuf:"bytes,3,opt,name=key,proto3" json:"key,omitempty"` // The key of the new object.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ObjectReplacement) Reset() {
+	*x = ObjectReplacement{}
+	mi := &file_actors_feature_files_files_proto_msgTypes[63]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ObjectReplacement) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ObjectReplacement) ProtoMessage() {}
+
+func (x *ObjectReplacement) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_files_files_proto_msgTypes[63]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ObjectReplacement.ProtoReflect.Descriptor instead.
+func (*ObjectReplacement) Descriptor() ([]byte, []int) {
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{63}
+}
+
+func (x *ObjectReplacement) GetOldObject() string {
+	if x != nil {
+		return x.OldObject
+	}
+	return ""
+}
+
+func (x *ObjectReplacement) GetNewObject() string {
+	if x != nil {
+		return x.NewObject
+	}
+	return ""
+}
+
+func (x *ObjectReplacement) GetKey() []byte {
+	if x != nil {
+		return x.Key
+	}
+	return nil
+}
+
+type ReplaceObjectRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Shard         string                 `protobuf:"bytes,1,opt,name=shard,proto3" json:"shard,omitempty"`
+	Content       string                 `protobuf:"bytes,2,opt,name=content,proto3" json:"content,omitempty"` // Empty for the attachment of an encrypted chat.
+	Replacement   *ObjectReplacement     `protobuf:"bytes,3,opt,name=replacement,proto3" json:"replacement,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReplaceObjectRequest) Reset() {
+	*x = ReplaceObjectRequest{}
+	mi := &file_actors_feature_files_files_proto_msgTypes[64]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReplaceObjectRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReplaceObjectRequest) ProtoMessage() {}
+
+func (x *ReplaceObjectRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_files_files_proto_msgTypes[64]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReplaceObjectRequest.ProtoReflect.Descriptor instead.
+func (*ReplaceObjectRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{64}
+}
+
+func (x *ReplaceObjectRequest) GetShard() string {
+	if x != nil {
+		return x.Shard
+	}
+	return ""
+}
+
+func (x *ReplaceObjectRequest) GetContent() string {
+	if x != nil {
+		return x.Content
+	}
+	return ""
+}
+
+func (x *ReplaceObjectRequest) GetReplacement() *ObjectReplacement {
+	if x != nil {
+		return x.Replacement
+	}
+	return nil
+}
+
+type ReplacePartObjectRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	CaseId        uint64                 `protobuf:"varint,1,opt,name=case_id,json=caseId,proto3" json:"case_id,omitempty"`
+	CopyId        uint64                 `protobuf:"varint,2,opt,name=copy_id,json=copyId,proto3" json:"copy_id,omitempty"`
+	Attempt       uint32                 `protobuf:"varint,3,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	Index         uint32                 `protobuf:"varint,4,opt,name=index,proto3" json:"index,omitempty"`
+	Replacement   *ObjectReplacement     `protobuf:"bytes,5,opt,name=replacement,proto3" json:"replacement,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReplacePartObjectRequest) Reset() {
+	*x = ReplacePartObjectRequest{}
+	mi := &file_actors_feature_files_files_proto_msgTypes[65]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReplacePartObjectRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReplacePartObjectRequest) ProtoMessage() {}
+
+func (x *ReplacePartObjectRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_files_files_proto_msgTypes[65]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReplacePartObjectRequest.ProtoReflect.Descriptor instead.
+func (*ReplacePartObjectRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{65}
+}
+
+func (x *ReplacePartObjectRequest) GetCaseId() uint64 {
+	if x != nil {
+		return x.CaseId
+	}
+	return 0
+}
+
+func (x *ReplacePartObjectRequest) GetCopyId() uint64 {
+	if x != nil {
+		return x.CopyId
+	}
+	return 0
+}
+
+func (x *ReplacePartObjectRequest) GetAttempt() uint32 {
+	if x != nil {
+		return x.Attempt
+	}
+	return 0
+}
+
+func (x *ReplacePartObjectRequest) GetIndex() uint32 {
+	if x != nil {
+		return x.Index
+	}
+	return 0
+}
+
+func (x *ReplacePartObjectRequest) GetReplacement() *ObjectReplacement {
+	if x != nil {
+		return x.Replacement
+	}
+	return nil
+}
+
+type ReplaceObjectResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Replaced      bool                   `protobuf:"varint,1,opt,name=replaced,proto3" json:"replaced,omitempty"` // False if the row was deleted or refers to a third object.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReplaceObjectResponse) Reset() {
+	*x = ReplaceObjectResponse{}
+	mi := &file_actors_feature_files_files_proto_msgTypes[66]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReplaceObjectResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReplaceObjectResponse) ProtoMessage() {}
+
+func (x *ReplaceObjectResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_files_files_proto_msgTypes[66]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReplaceObjectResponse.ProtoReflect.Descriptor instead.
+func (*ReplaceObjectResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{66}
+}
+
+func (x *ReplaceObjectResponse) GetReplaced() bool {
+	if x != nil {
+		return x.Replaced
+	}
+	return false
+}
+
 type DiscardedRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
@@ -3273,7 +3545,7 @@ type DiscardedRequest struct {
 
 func (x *DiscardedRequest) Reset() {
 	*x = DiscardedRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[63]
+	mi := &file_actors_feature_files_files_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3285,7 +3557,7 @@ func (x *DiscardedRequest) String() string {
 func (*DiscardedRequest) ProtoMessage() {}
 
 func (x *DiscardedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[63]
+	mi := &file_actors_feature_files_files_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3298,7 +3570,7 @@ func (x *DiscardedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscardedRequest.ProtoReflect.Descriptor instead.
 func (*DiscardedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{63}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *DiscardedRequest) GetSeq() uint64 {
@@ -3317,7 +3589,7 @@ type DiscardedResponse struct {
 
 func (x *DiscardedResponse) Reset() {
 	*x = DiscardedResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[64]
+	mi := &file_actors_feature_files_files_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3329,7 +3601,7 @@ func (x *DiscardedResponse) String() string {
 func (*DiscardedResponse) ProtoMessage() {}
 
 func (x *DiscardedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[64]
+	mi := &file_actors_feature_files_files_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3342,7 +3614,7 @@ func (x *DiscardedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscardedResponse.ProtoReflect.Descriptor instead.
 func (*DiscardedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{64}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *DiscardedResponse) GetObject() string {
@@ -3361,7 +3633,7 @@ type ObjectDeletedRequest struct {
 
 func (x *ObjectDeletedRequest) Reset() {
 	*x = ObjectDeletedRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[65]
+	mi := &file_actors_feature_files_files_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3373,7 +3645,7 @@ func (x *ObjectDeletedRequest) String() string {
 func (*ObjectDeletedRequest) ProtoMessage() {}
 
 func (x *ObjectDeletedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[65]
+	mi := &file_actors_feature_files_files_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3386,7 +3658,7 @@ func (x *ObjectDeletedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectDeletedRequest.ProtoReflect.Descriptor instead.
 func (*ObjectDeletedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{65}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *ObjectDeletedRequest) GetSeq() uint64 {
@@ -3404,7 +3676,7 @@ type ObjectDeletedResponse struct {
 
 func (x *ObjectDeletedResponse) Reset() {
 	*x = ObjectDeletedResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[66]
+	mi := &file_actors_feature_files_files_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3416,7 +3688,7 @@ func (x *ObjectDeletedResponse) String() string {
 func (*ObjectDeletedResponse) ProtoMessage() {}
 
 func (x *ObjectDeletedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[66]
+	mi := &file_actors_feature_files_files_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3429,7 +3701,7 @@ func (x *ObjectDeletedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectDeletedResponse.ProtoReflect.Descriptor instead.
 func (*ObjectDeletedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{66}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{70}
 }
 
 // FileQuarantined is sent to the uploader's devices when a file is held for scanning, and again on each
@@ -3443,7 +3715,7 @@ type FileQuarantined struct {
 
 func (x *FileQuarantined) Reset() {
 	*x = FileQuarantined{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[67]
+	mi := &file_actors_feature_files_files_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3455,7 +3727,7 @@ func (x *FileQuarantined) String() string {
 func (*FileQuarantined) ProtoMessage() {}
 
 func (x *FileQuarantined) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[67]
+	mi := &file_actors_feature_files_files_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3468,7 +3740,7 @@ func (x *FileQuarantined) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileQuarantined.ProtoReflect.Descriptor instead.
 func (*FileQuarantined) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{67}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *FileQuarantined) GetRef() string {
@@ -3488,7 +3760,7 @@ type ObjectDiscarded struct {
 
 func (x *ObjectDiscarded) Reset() {
 	*x = ObjectDiscarded{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[68]
+	mi := &file_actors_feature_files_files_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3500,7 +3772,7 @@ func (x *ObjectDiscarded) String() string {
 func (*ObjectDiscarded) ProtoMessage() {}
 
 func (x *ObjectDiscarded) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[68]
+	mi := &file_actors_feature_files_files_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3513,7 +3785,7 @@ func (x *ObjectDiscarded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectDiscarded.ProtoReflect.Descriptor instead.
 func (*ObjectDiscarded) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{68}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *ObjectDiscarded) GetObject() string {
@@ -3543,7 +3815,7 @@ type FileMetadata struct {
 
 func (x *FileMetadata) Reset() {
 	*x = FileMetadata{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[69]
+	mi := &file_actors_feature_files_files_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3555,7 +3827,7 @@ func (x *FileMetadata) String() string {
 func (*FileMetadata) ProtoMessage() {}
 
 func (x *FileMetadata) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[69]
+	mi := &file_actors_feature_files_files_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3568,7 +3840,7 @@ func (x *FileMetadata) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileMetadata.ProtoReflect.Descriptor instead.
 func (*FileMetadata) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{69}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *FileMetadata) GetKind() FileMetadata_Kind {
@@ -3657,16 +3929,18 @@ type OwnFile struct {
 	Due         int64                  `protobuf:"varint,11,opt,name=due,proto3" json:"due,omitempty"`       // When the expiry timer fires, or zero if none is set.
 	// Whether the file is unused and can no longer be sent. It is deleted at `due`, unless a message that
 	// was already in flight adds a reference.
-	Closing       bool   `protobuf:"varint,12,opt,name=closing,proto3" json:"closing,omitempty"`
-	Promised      string `protobuf:"bytes,13,opt,name=promised,proto3" json:"promised,omitempty"` // During the upload, the content hash that the object must have.
-	Covers        uint32 `protobuf:"varint,14,opt,name=covers,proto3" json:"covers,omitempty"`    // How many of the references in `uses` are tribe covers.
+	Closing  bool   `protobuf:"varint,12,opt,name=closing,proto3" json:"closing,omitempty"`
+	Promised string `protobuf:"bytes,13,opt,name=promised,proto3" json:"promised,omitempty"` // During the upload, the content hash that the object must have.
+	Covers   uint32 `protobuf:"varint,14,opt,name=covers,proto3" json:"covers,omitempty"`    // How many of the references in `uses` are tribe covers.
+	// The random key that encrypts the upload and its object at rest. Empty if they are stored as plaintext.
+	Key           []byte `protobuf:"bytes,15,opt,name=key,proto3" json:"key,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *OwnFile) Reset() {
 	*x = OwnFile{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[70]
+	mi := &file_actors_feature_files_files_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3678,7 +3952,7 @@ func (x *OwnFile) String() string {
 func (*OwnFile) ProtoMessage() {}
 
 func (x *OwnFile) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[70]
+	mi := &file_actors_feature_files_files_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3691,7 +3965,7 @@ func (x *OwnFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnFile.ProtoReflect.Descriptor instead.
 func (*OwnFile) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{70}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *OwnFile) GetState() OwnFile_State {
@@ -3792,6 +4066,13 @@ func (x *OwnFile) GetCovers() uint32 {
 	return 0
 }
 
+func (x *OwnFile) GetKey() []byte {
+	if x != nil {
+		return x.Key
+	}
+	return nil
+}
+
 // FileSpace tracks a user's storage usage.
 type FileSpace struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -3804,7 +4085,7 @@ type FileSpace struct {
 
 func (x *FileSpace) Reset() {
 	*x = FileSpace{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[71]
+	mi := &file_actors_feature_files_files_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3816,7 +4097,7 @@ func (x *FileSpace) String() string {
 func (*FileSpace) ProtoMessage() {}
 
 func (x *FileSpace) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[71]
+	mi := &file_actors_feature_files_files_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3829,7 +4110,7 @@ func (x *FileSpace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileSpace.ProtoReflect.Descriptor instead.
 func (*FileSpace) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{71}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *FileSpace) GetBytes() uint64 {
@@ -3867,7 +4148,7 @@ type MessageFiles struct {
 
 func (x *MessageFiles) Reset() {
 	*x = MessageFiles{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[72]
+	mi := &file_actors_feature_files_files_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3879,7 +4160,7 @@ func (x *MessageFiles) String() string {
 func (*MessageFiles) ProtoMessage() {}
 
 func (x *MessageFiles) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[72]
+	mi := &file_actors_feature_files_files_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3892,7 +4173,7 @@ func (x *MessageFiles) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageFiles.ProtoReflect.Descriptor instead.
 func (*MessageFiles) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{72}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *MessageFiles) GetRefs() []string {
@@ -3934,7 +4215,7 @@ type OpenedOnce struct {
 
 func (x *OpenedOnce) Reset() {
 	*x = OpenedOnce{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[73]
+	mi := &file_actors_feature_files_files_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3946,7 +4227,7 @@ func (x *OpenedOnce) String() string {
 func (*OpenedOnce) ProtoMessage() {}
 
 func (x *OpenedOnce) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[73]
+	mi := &file_actors_feature_files_files_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3959,7 +4240,7 @@ func (x *OpenedOnce) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenedOnce.ProtoReflect.Descriptor instead.
 func (*OpenedOnce) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{73}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *OpenedOnce) GetAt() int64 {
@@ -3985,7 +4266,7 @@ type FileSender struct {
 
 func (x *FileSender) Reset() {
 	*x = FileSender{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[74]
+	mi := &file_actors_feature_files_files_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3997,7 +4278,7 @@ func (x *FileSender) String() string {
 func (*FileSender) ProtoMessage() {}
 
 func (x *FileSender) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[74]
+	mi := &file_actors_feature_files_files_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4010,7 +4291,7 @@ func (x *FileSender) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileSender.ProtoReflect.Descriptor instead.
 func (*FileSender) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{74}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{78}
 }
 
 // An EvidenceFile is a case's reference to the blob of a reported file.
@@ -4025,7 +4306,7 @@ type EvidenceFile struct {
 
 func (x *EvidenceFile) Reset() {
 	*x = EvidenceFile{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[75]
+	mi := &file_actors_feature_files_files_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4037,7 +4318,7 @@ func (x *EvidenceFile) String() string {
 func (*EvidenceFile) ProtoMessage() {}
 
 func (x *EvidenceFile) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[75]
+	mi := &file_actors_feature_files_files_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4050,7 +4331,7 @@ func (x *EvidenceFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EvidenceFile.ProtoReflect.Descriptor instead.
 func (*EvidenceFile) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{75}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *EvidenceFile) GetEntries() uint32 {
@@ -4081,13 +4362,14 @@ type IndexedBlob struct {
 	Object        string                 `protobuf:"bytes,1,opt,name=object,proto3" json:"object,omitempty"`
 	Bytes         uint64                 `protobuf:"varint,2,opt,name=bytes,proto3" json:"bytes,omitempty"`
 	Files         uint32                 `protobuf:"varint,3,opt,name=files,proto3" json:"files,omitempty"`
+	Key           []byte                 `protobuf:"bytes,4,opt,name=key,proto3" json:"key,omitempty"` // See OwnFile.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *IndexedBlob) Reset() {
 	*x = IndexedBlob{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[76]
+	mi := &file_actors_feature_files_files_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4099,7 +4381,7 @@ func (x *IndexedBlob) String() string {
 func (*IndexedBlob) ProtoMessage() {}
 
 func (x *IndexedBlob) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[76]
+	mi := &file_actors_feature_files_files_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4112,7 +4394,7 @@ func (x *IndexedBlob) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IndexedBlob.ProtoReflect.Descriptor instead.
 func (*IndexedBlob) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{76}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *IndexedBlob) GetObject() string {
@@ -4136,6 +4418,13 @@ func (x *IndexedBlob) GetFiles() uint32 {
 	return 0
 }
 
+func (x *IndexedBlob) GetKey() []byte {
+	if x != nil {
+		return x.Key
+	}
+	return nil
+}
+
 // A DiscardedObject is an object that is pending deletion. It needs its own row, because a storage outage
 // can outlast both the event and its dead letter.
 type DiscardedObject struct {
@@ -4147,7 +4436,7 @@ type DiscardedObject struct {
 
 func (x *DiscardedObject) Reset() {
 	*x = DiscardedObject{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[77]
+	mi := &file_actors_feature_files_files_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4159,7 +4448,7 @@ func (x *DiscardedObject) String() string {
 func (*DiscardedObject) ProtoMessage() {}
 
 func (x *DiscardedObject) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[77]
+	mi := &file_actors_feature_files_files_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4172,7 +4461,7 @@ func (x *DiscardedObject) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscardedObject.ProtoReflect.Descriptor instead.
 func (*DiscardedObject) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{77}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *DiscardedObject) GetObject() string {
@@ -4193,7 +4482,7 @@ type BlobIndexSize struct {
 
 func (x *BlobIndexSize) Reset() {
 	*x = BlobIndexSize{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[78]
+	mi := &file_actors_feature_files_files_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4205,7 +4494,7 @@ func (x *BlobIndexSize) String() string {
 func (*BlobIndexSize) ProtoMessage() {}
 
 func (x *BlobIndexSize) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[78]
+	mi := &file_actors_feature_files_files_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4218,7 +4507,7 @@ func (x *BlobIndexSize) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobIndexSize.ProtoReflect.Descriptor instead.
 func (*BlobIndexSize) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{78}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *BlobIndexSize) GetBytes() uint64 {
@@ -4307,11 +4596,12 @@ const file_actors_feature_files_files_proto_rawDesc = "" +
 	"\x03ref\x18\x01 \x01(\tR\x03ref\"N\n" +
 	"\x0eUploadResponse\x12$\n" +
 	"\x04file\x18\x01 \x01(\v2\x10.kith.v1.OwnFileR\x04file\x12\x16\n" +
-	"\x06object\x18\x02 \x01(\tR\x06object\"W\n" +
+	"\x06object\x18\x02 \x01(\tR\x06object\"n\n" +
 	"\x13FileProgressRequest\x12\x10\n" +
 	"\x03ref\x18\x01 \x01(\tR\x03ref\x12\x1a\n" +
 	"\breceived\x18\x02 \x01(\x04R\breceived\x12\x12\n" +
-	"\x04hash\x18\x03 \x01(\fR\x04hash\"\x16\n" +
+	"\x04hash\x18\x03 \x01(\fR\x04hash\x12\x15\n" +
+	"\x03key\x18\x04 \x01(\fB\x03\x80\x01\x01R\x03key\"\x16\n" +
 	"\x14FileProgressResponse\"l\n" +
 	"\x11FinishFileRequest\x12\x10\n" +
 	"\x03ref\x18\x01 \x01(\tR\x03ref\x121\n" +
@@ -4350,11 +4640,12 @@ const file_actors_feature_files_files_proto_rawDesc = "" +
 	"\x05after\x18\x01 \x01(\x04R\x05after\"\x15\n" +
 	"\x13ReviewFilesResponse\";\n" +
 	"\x11LocateFileRequest\x12&\n" +
-	"\x04file\x18\x01 \x01(\v2\x12.kith.v1.FilePlaceR\x04file\"s\n" +
+	"\x04file\x18\x01 \x01(\v2\x12.kith.v1.FilePlaceR\x04file\"\x8a\x01\n" +
 	"\x12LocateFileResponse\x12\x16\n" +
 	"\x06object\x18\x01 \x01(\tR\x06object\x121\n" +
 	"\bmetadata\x18\x02 \x01(\v2\x15.kith.v1.FileMetadataR\bmetadata\x12\x12\n" +
-	"\x04name\x18\x03 \x01(\tR\x04name\"7\n" +
+	"\x04name\x18\x03 \x01(\tR\x04name\x12\x15\n" +
+	"\x03key\x18\x04 \x01(\fB\x03\x80\x01\x01R\x03key\"7\n" +
 	"\x0fFindFileRequest\x12\x14\n" +
 	"\x05owner\x18\x01 \x01(\x04R\x05owner\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\x04R\x02id\"e\n" +
@@ -4399,11 +4690,12 @@ const file_actors_feature_files_files_proto_rawDesc = "" +
 	"\x17ForgetFilesPageResponse\"$\n" +
 	"\x10CloseOnceRequest\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\"\x13\n" +
-	"\x11CloseOnceResponse\"[\n" +
+	"\x11CloseOnceResponse\"r\n" +
 	"\x11RetainBlobRequest\x12\x18\n" +
 	"\acontent\x18\x01 \x01(\tR\acontent\x12\x16\n" +
 	"\x06object\x18\x02 \x01(\tR\x06object\x12\x14\n" +
-	"\x05bytes\x18\x03 \x01(\x04R\x05bytes\"\x14\n" +
+	"\x05bytes\x18\x03 \x01(\x04R\x05bytes\x12\x15\n" +
+	"\x03key\x18\x04 \x01(\fB\x03\x80\x01\x01R\x03key\"\x14\n" +
 	"\x12RetainBlobResponse\"F\n" +
 	"\x12ReleaseBlobRequest\x12\x18\n" +
 	"\acontent\x18\x01 \x01(\tR\acontent\x12\x16\n" +
@@ -4411,10 +4703,29 @@ const file_actors_feature_files_files_proto_rawDesc = "" +
 	"\x13ReleaseBlobResponse\"@\n" +
 	"\x0eGetBlobRequest\x12\x14\n" +
 	"\x05shard\x18\x01 \x01(\tR\x05shard\x12\x18\n" +
-	"\acontent\x18\x02 \x01(\tR\acontent\"?\n" +
+	"\acontent\x18\x02 \x01(\tR\acontent\"V\n" +
 	"\x0fGetBlobResponse\x12\x16\n" +
 	"\x06object\x18\x01 \x01(\tR\x06object\x12\x14\n" +
-	"\x05bytes\x18\x02 \x01(\x04R\x05bytes\"$\n" +
+	"\x05bytes\x18\x02 \x01(\x04R\x05bytes\x12\x15\n" +
+	"\x03key\x18\x03 \x01(\fB\x03\x80\x01\x01R\x03key\"h\n" +
+	"\x11ObjectReplacement\x12\x1d\n" +
+	"\n" +
+	"old_object\x18\x01 \x01(\tR\toldObject\x12\x1d\n" +
+	"\n" +
+	"new_object\x18\x02 \x01(\tR\tnewObject\x12\x15\n" +
+	"\x03key\x18\x03 \x01(\fB\x03\x80\x01\x01R\x03key\"\x84\x01\n" +
+	"\x14ReplaceObjectRequest\x12\x14\n" +
+	"\x05shard\x18\x01 \x01(\tR\x05shard\x12\x18\n" +
+	"\acontent\x18\x02 \x01(\tR\acontent\x12<\n" +
+	"\vreplacement\x18\x03 \x01(\v2\x1a.kith.v1.ObjectReplacementR\vreplacement\"\xba\x01\n" +
+	"\x18ReplacePartObjectRequest\x12\x17\n" +
+	"\acase_id\x18\x01 \x01(\x04R\x06caseId\x12\x17\n" +
+	"\acopy_id\x18\x02 \x01(\x04R\x06copyId\x12\x18\n" +
+	"\aattempt\x18\x03 \x01(\rR\aattempt\x12\x14\n" +
+	"\x05index\x18\x04 \x01(\rR\x05index\x12<\n" +
+	"\vreplacement\x18\x05 \x01(\v2\x1a.kith.v1.ObjectReplacementR\vreplacement\"3\n" +
+	"\x15ReplaceObjectResponse\x12\x1a\n" +
+	"\breplaced\x18\x01 \x01(\bR\breplaced\"$\n" +
 	"\x10DiscardedRequest\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\"+\n" +
 	"\x11DiscardedResponse\x12\x16\n" +
@@ -4443,7 +4754,7 @@ const file_actors_feature_files_files_proto_rawDesc = "" +
 	"\bDOCUMENT\x10\x00\x12\t\n" +
 	"\x05IMAGE\x10\x01\x12\t\n" +
 	"\x05AUDIO\x10\x02\x12\t\n" +
-	"\x05VIDEO\x10\x03\"\xb2\x04\n" +
+	"\x05VIDEO\x10\x03\"\xcd\x04\n" +
 	"\aOwnFile\x12,\n" +
 	"\x05state\x18\x01 \x01(\x0e2\x16.kith.v1.OwnFile.StateR\x05state\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x0e\n" +
@@ -4459,7 +4770,8 @@ const file_actors_feature_files_files_proto_rawDesc = "" +
 	"\x03due\x18\v \x01(\x03B\x04\xb0\xb5\x18\x01R\x03due\x12\x1e\n" +
 	"\aclosing\x18\f \x01(\bB\x04\xb0\xb5\x18\x01R\aclosing\x12 \n" +
 	"\bpromised\x18\r \x01(\tB\x04\xb0\xb5\x18\x01R\bpromised\x12\x1c\n" +
-	"\x06covers\x18\x0e \x01(\rB\x04\xb0\xb5\x18\x01R\x06covers\"8\n" +
+	"\x06covers\x18\x0e \x01(\rB\x04\xb0\xb5\x18\x01R\x06covers\x12\x19\n" +
+	"\x03key\x18\x0f \x01(\fB\a\xb0\xb5\x18\x01\x80\x01\x01R\x03key\"8\n" +
 	"\x05State\x12\r\n" +
 	"\tUPLOADING\x10\x00\x12\t\n" +
 	"\x05READY\x10\x01\x12\b\n" +
@@ -4483,17 +4795,18 @@ const file_actors_feature_files_files_proto_rawDesc = "" +
 	"\fEvidenceFile\x12\x18\n" +
 	"\aentries\x18\x01 \x01(\rR\aentries\x12\x18\n" +
 	"\acontent\x18\x02 \x01(\tR\acontent\x121\n" +
-	"\bmetadata\x18\x03 \x01(\v2\x15.kith.v1.FileMetadataR\bmetadata:[\x9a\xb5\x18W\b\xb0\a\x1aDto keep reported files as evidence, even if their owner deletes them0\x03@\x01J\x01\bR\x03refX\x01\"\x8c\x01\n" +
+	"\bmetadata\x18\x03 \x01(\v2\x15.kith.v1.FileMetadataR\bmetadata:[\x9a\xb5\x18W\b\xb0\a\x1aDto keep reported files as evidence, even if their owner deletes them0\x03@\x01J\x01\bR\x03refX\x01\"\xa3\x01\n" +
 	"\vIndexedBlob\x12\x16\n" +
 	"\x06object\x18\x01 \x01(\tR\x06object\x12\x14\n" +
 	"\x05bytes\x18\x02 \x01(\x04R\x05bytes\x12\x14\n" +
-	"\x05files\x18\x03 \x01(\rR\x05files:9\x9a\xb5\x185\b\xa5\x02\x1a\x1eto deduplicate identical files0\x03@\x01J\x01\bR\acontentX\x01\"y\n" +
+	"\x05files\x18\x03 \x01(\rR\x05files\x12\x15\n" +
+	"\x03key\x18\x04 \x01(\fB\x03\x80\x01\x01R\x03key:9\x9a\xb5\x185\b\xa5\x02\x1a\x1eto deduplicate identical files0\x03@\x01J\x01\bR\acontentX\x01\"y\n" +
 	"\x0fDiscardedObject\x12\x16\n" +
 	"\x06object\x18\x01 \x01(\tR\x06object:N\x9a\xb5\x18J\b\x94\x04\x1a7to retry deleting a file from storage until it succeeds0\x03@\x01J\x01\x06R\x03seqX\x01\"z\n" +
 	"\rBlobIndexSize\x12\x14\n" +
 	"\x05bytes\x18\x01 \x01(\x04R\x05bytes\x12\x1d\n" +
 	"\n" +
-	"file_bytes\x18\x02 \x01(\x04R\tfileBytes:4\x9a\xb5\x180\b\xa6\x02\x1a%to enforce a tenant’s storage limit0\x03@\x01X\x012\xc1\x17\n" +
+	"file_bytes\x18\x02 \x01(\x04R\tfileBytes:4\x9a\xb5\x180\b\xa6\x02\x1a%to enforce a tenant’s storage limit0\x03@\x01X\x012\x91\x19\n" +
 	"\x05Files\x12H\n" +
 	"\x05Begin\x12\x19.kith.v1.BeginFileRequest\x1a\x1a.kith.v1.BeginFileResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12J\n" +
 	"\x04List\x12\x19.kith.v1.ListFilesRequest\x1a\x1a.kith.v1.ListFilesResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12M\n" +
@@ -4534,7 +4847,9 @@ const file_actors_feature_files_files_proto_rawDesc = "" +
 	"\n" +
 	"RetainBlob\x12\x1a.kith.v1.RetainBlobRequest\x1a\x1b.kith.v1.RetainBlobResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12V\n" +
 	"\vReleaseBlob\x12\x1b.kith.v1.ReleaseBlobRequest\x1a\x1c.kith.v1.ReleaseBlobResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12R\n" +
-	"\aGetBlob\x12\x17.kith.v1.GetBlobRequest\x1a\x18.kith.v1.GetBlobResponse\"\x14\x8a\xb5\x18\r\b\x04\x12\x05shard(\x01@\x01\x90\x02\x01\x12Q\n" +
+	"\aGetBlob\x12\x17.kith.v1.GetBlobRequest\x1a\x18.kith.v1.GetBlobResponse\"\x14\x8a\xb5\x18\r\b\x04\x12\x05shard(\x01@\x01\x90\x02\x01\x12a\n" +
+	"\rReplaceObject\x12\x1d.kith.v1.ReplaceObjectRequest\x1a\x1e.kith.v1.ReplaceObjectResponse\"\x11\x8a\xb5\x18\r\b\x04\x12\x05shard(\x01@\x01\x12k\n" +
+	"\x11ReplacePartObject\x12!.kith.v1.ReplacePartObjectRequest\x1a\x1e.kith.v1.ReplaceObjectResponse\"\x13\x8a\xb5\x18\x0f\b\a\x12\acase_id(\x01@\x01\x12Q\n" +
 	"\tDiscarded\x12\x19.kith.v1.DiscardedRequest\x1a\x1a.kith.v1.DiscardedResponse\"\r\x8a\xb5\x18\x06\b\x04(\x01@\x01\x90\x02\x01\x12V\n" +
 	"\aDeleted\x12\x1d.kith.v1.ObjectDeletedRequest\x1a\x1e.kith.v1.ObjectDeletedResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01B\xb0\x02\xaa\xb6\x18\x9b\x02\n" +
 	"Dto keep reported files as evidence, even if their owner deletes them\x1a\x8e\x01чтобы хранить файлы из жалоб как доказательства, даже если владелец их удалит\"B将被举报的文件留作证据，即使所有者已将其删除Z\x0ekith/actors/pbb\x06proto3"
@@ -4552,7 +4867,7 @@ func file_actors_feature_files_files_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_feature_files_files_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_actors_feature_files_files_proto_msgTypes = make([]protoimpl.MessageInfo, 79)
+var file_actors_feature_files_files_proto_msgTypes = make([]protoimpl.MessageInfo, 83)
 var file_actors_feature_files_files_proto_goTypes = []any{
 	(FileMetadata_Kind)(0),            // 0: kith.v1.FileMetadata.Kind
 	(OwnFile_State)(0),                // 1: kith.v1.OwnFile.State
@@ -4619,117 +4934,127 @@ var file_actors_feature_files_files_proto_goTypes = []any{
 	(*ReleaseBlobResponse)(nil),       // 62: kith.v1.ReleaseBlobResponse
 	(*GetBlobRequest)(nil),            // 63: kith.v1.GetBlobRequest
 	(*GetBlobResponse)(nil),           // 64: kith.v1.GetBlobResponse
-	(*DiscardedRequest)(nil),          // 65: kith.v1.DiscardedRequest
-	(*DiscardedResponse)(nil),         // 66: kith.v1.DiscardedResponse
-	(*ObjectDeletedRequest)(nil),      // 67: kith.v1.ObjectDeletedRequest
-	(*ObjectDeletedResponse)(nil),     // 68: kith.v1.ObjectDeletedResponse
-	(*FileQuarantined)(nil),           // 69: kith.v1.FileQuarantined
-	(*ObjectDiscarded)(nil),           // 70: kith.v1.ObjectDiscarded
-	(*FileMetadata)(nil),              // 71: kith.v1.FileMetadata
-	(*OwnFile)(nil),                   // 72: kith.v1.OwnFile
-	(*FileSpace)(nil),                 // 73: kith.v1.FileSpace
-	(*MessageFiles)(nil),              // 74: kith.v1.MessageFiles
-	(*OpenedOnce)(nil),                // 75: kith.v1.OpenedOnce
-	(*FileSender)(nil),                // 76: kith.v1.FileSender
-	(*EvidenceFile)(nil),              // 77: kith.v1.EvidenceFile
-	(*IndexedBlob)(nil),               // 78: kith.v1.IndexedBlob
-	(*DiscardedObject)(nil),           // 79: kith.v1.DiscardedObject
-	(*BlobIndexSize)(nil),             // 80: kith.v1.BlobIndexSize
-	(*Event)(nil),                     // 81: kith.v1.Event
+	(*ObjectReplacement)(nil),         // 65: kith.v1.ObjectReplacement
+	(*ReplaceObjectRequest)(nil),      // 66: kith.v1.ReplaceObjectRequest
+	(*ReplacePartObjectRequest)(nil),  // 67: kith.v1.ReplacePartObjectRequest
+	(*ReplaceObjectResponse)(nil),     // 68: kith.v1.ReplaceObjectResponse
+	(*DiscardedRequest)(nil),          // 69: kith.v1.DiscardedRequest
+	(*DiscardedResponse)(nil),         // 70: kith.v1.DiscardedResponse
+	(*ObjectDeletedRequest)(nil),      // 71: kith.v1.ObjectDeletedRequest
+	(*ObjectDeletedResponse)(nil),     // 72: kith.v1.ObjectDeletedResponse
+	(*FileQuarantined)(nil),           // 73: kith.v1.FileQuarantined
+	(*ObjectDiscarded)(nil),           // 74: kith.v1.ObjectDiscarded
+	(*FileMetadata)(nil),              // 75: kith.v1.FileMetadata
+	(*OwnFile)(nil),                   // 76: kith.v1.OwnFile
+	(*FileSpace)(nil),                 // 77: kith.v1.FileSpace
+	(*MessageFiles)(nil),              // 78: kith.v1.MessageFiles
+	(*OpenedOnce)(nil),                // 79: kith.v1.OpenedOnce
+	(*FileSender)(nil),                // 80: kith.v1.FileSender
+	(*EvidenceFile)(nil),              // 81: kith.v1.EvidenceFile
+	(*IndexedBlob)(nil),               // 82: kith.v1.IndexedBlob
+	(*DiscardedObject)(nil),           // 83: kith.v1.DiscardedObject
+	(*BlobIndexSize)(nil),             // 84: kith.v1.BlobIndexSize
+	(*Event)(nil),                     // 85: kith.v1.Event
 }
 var file_actors_feature_files_files_proto_depIdxs = []int32{
 	6,  // 0: kith.v1.ListFilesResponse.files:type_name -> kith.v1.FileItem
 	1,  // 1: kith.v1.FileItem.state:type_name -> kith.v1.OwnFile.State
 	0,  // 2: kith.v1.FileItem.kind:type_name -> kith.v1.FileMetadata.Kind
 	9,  // 3: kith.v1.LinkFileRequest.file:type_name -> kith.v1.FilePlace
-	81, // 4: kith.v1.SharedFilesResponse.events:type_name -> kith.v1.Event
-	72, // 5: kith.v1.UploadResponse.file:type_name -> kith.v1.OwnFile
-	71, // 6: kith.v1.FinishFileRequest.metadata:type_name -> kith.v1.FileMetadata
+	85, // 4: kith.v1.SharedFilesResponse.events:type_name -> kith.v1.Event
+	76, // 5: kith.v1.UploadResponse.file:type_name -> kith.v1.OwnFile
+	75, // 6: kith.v1.FinishFileRequest.metadata:type_name -> kith.v1.FileMetadata
 	6,  // 7: kith.v1.UnscannedResponse.file:type_name -> kith.v1.FileItem
-	72, // 8: kith.v1.DescribeFilesResponse.files:type_name -> kith.v1.OwnFile
+	76, // 8: kith.v1.DescribeFilesResponse.files:type_name -> kith.v1.OwnFile
 	9,  // 9: kith.v1.LocateFileRequest.file:type_name -> kith.v1.FilePlace
-	71, // 10: kith.v1.LocateFileResponse.metadata:type_name -> kith.v1.FileMetadata
-	71, // 11: kith.v1.ShareBlobRequest.metadata:type_name -> kith.v1.FileMetadata
-	71, // 12: kith.v1.AttachEvidenceFileRequest.metadata:type_name -> kith.v1.FileMetadata
-	0,  // 13: kith.v1.FileMetadata.kind:type_name -> kith.v1.FileMetadata.Kind
-	1,  // 14: kith.v1.OwnFile.state:type_name -> kith.v1.OwnFile.State
-	71, // 15: kith.v1.OwnFile.metadata:type_name -> kith.v1.FileMetadata
-	71, // 16: kith.v1.EvidenceFile.metadata:type_name -> kith.v1.FileMetadata
-	2,  // 17: kith.v1.Files.Begin:input_type -> kith.v1.BeginFileRequest
-	4,  // 18: kith.v1.Files.List:input_type -> kith.v1.ListFilesRequest
-	7,  // 19: kith.v1.Files.Delete:input_type -> kith.v1.DeleteFileRequest
-	10, // 20: kith.v1.Files.Link:input_type -> kith.v1.LinkFileRequest
-	12, // 21: kith.v1.Files.Shared:input_type -> kith.v1.SharedFilesRequest
-	14, // 22: kith.v1.Files.Open:input_type -> kith.v1.OpenOnceRequest
-	16, // 23: kith.v1.Files.Openable:input_type -> kith.v1.OpenableRequest
-	18, // 24: kith.v1.Files.Upload:input_type -> kith.v1.UploadRequest
-	20, // 25: kith.v1.Files.Progress:input_type -> kith.v1.FileProgressRequest
-	22, // 26: kith.v1.Files.Finish:input_type -> kith.v1.FinishFileRequest
-	24, // 27: kith.v1.Files.Unscanned:input_type -> kith.v1.UnscannedRequest
-	26, // 28: kith.v1.Files.RecordScan:input_type -> kith.v1.RecordScanRequest
-	28, // 29: kith.v1.Files.Rescan:input_type -> kith.v1.RescanFileRequest
-	30, // 30: kith.v1.Files.Describe:input_type -> kith.v1.DescribeFilesRequest
-	32, // 31: kith.v1.Files.Use:input_type -> kith.v1.UseFileRequest
-	34, // 32: kith.v1.Files.Copied:input_type -> kith.v1.FileCopiedRequest
-	36, // 33: kith.v1.Files.Expire:input_type -> kith.v1.ExpireFileRequest
-	38, // 34: kith.v1.Files.Review:input_type -> kith.v1.ReviewFilesRequest
-	40, // 35: kith.v1.Files.Locate:input_type -> kith.v1.LocateFileRequest
-	42, // 36: kith.v1.Files.Find:input_type -> kith.v1.FindFileRequest
-	43, // 37: kith.v1.Files.CheckAttachment:input_type -> kith.v1.CheckAttachmentRequest
-	45, // 38: kith.v1.Files.FindEvidence:input_type -> kith.v1.FindEvidenceFileRequest
-	46, // 39: kith.v1.Files.ShareOwn:input_type -> kith.v1.ShareOwnFileRequest
-	47, // 40: kith.v1.Files.ShareEvidence:input_type -> kith.v1.ShareEvidenceFileRequest
-	48, // 41: kith.v1.Files.ShareBlob:input_type -> kith.v1.ShareBlobRequest
-	49, // 42: kith.v1.Files.AttachEvidence:input_type -> kith.v1.AttachEvidenceFileRequest
-	51, // 43: kith.v1.Files.Reserve:input_type -> kith.v1.ReserveFilesRequest
-	53, // 44: kith.v1.Files.DetachPage:input_type -> kith.v1.DetachPageRequest
-	55, // 45: kith.v1.Files.ForgetPage:input_type -> kith.v1.ForgetFilesPageRequest
-	57, // 46: kith.v1.Files.CloseOnce:input_type -> kith.v1.CloseOnceRequest
-	59, // 47: kith.v1.Files.RetainBlob:input_type -> kith.v1.RetainBlobRequest
-	61, // 48: kith.v1.Files.ReleaseBlob:input_type -> kith.v1.ReleaseBlobRequest
-	63, // 49: kith.v1.Files.GetBlob:input_type -> kith.v1.GetBlobRequest
-	65, // 50: kith.v1.Files.Discarded:input_type -> kith.v1.DiscardedRequest
-	67, // 51: kith.v1.Files.Deleted:input_type -> kith.v1.ObjectDeletedRequest
-	3,  // 52: kith.v1.Files.Begin:output_type -> kith.v1.BeginFileResponse
-	5,  // 53: kith.v1.Files.List:output_type -> kith.v1.ListFilesResponse
-	8,  // 54: kith.v1.Files.Delete:output_type -> kith.v1.DeleteFileResponse
-	11, // 55: kith.v1.Files.Link:output_type -> kith.v1.LinkFileResponse
-	13, // 56: kith.v1.Files.Shared:output_type -> kith.v1.SharedFilesResponse
-	15, // 57: kith.v1.Files.Open:output_type -> kith.v1.OpenOnceResponse
-	17, // 58: kith.v1.Files.Openable:output_type -> kith.v1.OpenableResponse
-	19, // 59: kith.v1.Files.Upload:output_type -> kith.v1.UploadResponse
-	21, // 60: kith.v1.Files.Progress:output_type -> kith.v1.FileProgressResponse
-	23, // 61: kith.v1.Files.Finish:output_type -> kith.v1.FinishFileResponse
-	25, // 62: kith.v1.Files.Unscanned:output_type -> kith.v1.UnscannedResponse
-	27, // 63: kith.v1.Files.RecordScan:output_type -> kith.v1.RecordScanResponse
-	29, // 64: kith.v1.Files.Rescan:output_type -> kith.v1.RescanFileResponse
-	31, // 65: kith.v1.Files.Describe:output_type -> kith.v1.DescribeFilesResponse
-	33, // 66: kith.v1.Files.Use:output_type -> kith.v1.UseFileResponse
-	35, // 67: kith.v1.Files.Copied:output_type -> kith.v1.FileCopiedResponse
-	37, // 68: kith.v1.Files.Expire:output_type -> kith.v1.ExpireFileResponse
-	39, // 69: kith.v1.Files.Review:output_type -> kith.v1.ReviewFilesResponse
-	41, // 70: kith.v1.Files.Locate:output_type -> kith.v1.LocateFileResponse
-	41, // 71: kith.v1.Files.Find:output_type -> kith.v1.LocateFileResponse
-	44, // 72: kith.v1.Files.CheckAttachment:output_type -> kith.v1.CheckAttachmentResponse
-	41, // 73: kith.v1.Files.FindEvidence:output_type -> kith.v1.LocateFileResponse
-	50, // 74: kith.v1.Files.ShareOwn:output_type -> kith.v1.ShareFileResponse
-	50, // 75: kith.v1.Files.ShareEvidence:output_type -> kith.v1.ShareFileResponse
-	50, // 76: kith.v1.Files.ShareBlob:output_type -> kith.v1.ShareFileResponse
-	50, // 77: kith.v1.Files.AttachEvidence:output_type -> kith.v1.ShareFileResponse
-	52, // 78: kith.v1.Files.Reserve:output_type -> kith.v1.ReserveFilesResponse
-	54, // 79: kith.v1.Files.DetachPage:output_type -> kith.v1.DetachPageResponse
-	56, // 80: kith.v1.Files.ForgetPage:output_type -> kith.v1.ForgetFilesPageResponse
-	58, // 81: kith.v1.Files.CloseOnce:output_type -> kith.v1.CloseOnceResponse
-	60, // 82: kith.v1.Files.RetainBlob:output_type -> kith.v1.RetainBlobResponse
-	62, // 83: kith.v1.Files.ReleaseBlob:output_type -> kith.v1.ReleaseBlobResponse
-	64, // 84: kith.v1.Files.GetBlob:output_type -> kith.v1.GetBlobResponse
-	66, // 85: kith.v1.Files.Discarded:output_type -> kith.v1.DiscardedResponse
-	68, // 86: kith.v1.Files.Deleted:output_type -> kith.v1.ObjectDeletedResponse
-	52, // [52:87] is the sub-list for method output_type
-	17, // [17:52] is the sub-list for method input_type
-	17, // [17:17] is the sub-list for extension type_name
-	17, // [17:17] is the sub-list for extension extendee
-	0,  // [0:17] is the sub-list for field type_name
+	75, // 10: kith.v1.LocateFileResponse.metadata:type_name -> kith.v1.FileMetadata
+	75, // 11: kith.v1.ShareBlobRequest.metadata:type_name -> kith.v1.FileMetadata
+	75, // 12: kith.v1.AttachEvidenceFileRequest.metadata:type_name -> kith.v1.FileMetadata
+	65, // 13: kith.v1.ReplaceObjectRequest.replacement:type_name -> kith.v1.ObjectReplacement
+	65, // 14: kith.v1.ReplacePartObjectRequest.replacement:type_name -> kith.v1.ObjectReplacement
+	0,  // 15: kith.v1.FileMetadata.kind:type_name -> kith.v1.FileMetadata.Kind
+	1,  // 16: kith.v1.OwnFile.state:type_name -> kith.v1.OwnFile.State
+	75, // 17: kith.v1.OwnFile.metadata:type_name -> kith.v1.FileMetadata
+	75, // 18: kith.v1.EvidenceFile.metadata:type_name -> kith.v1.FileMetadata
+	2,  // 19: kith.v1.Files.Begin:input_type -> kith.v1.BeginFileRequest
+	4,  // 20: kith.v1.Files.List:input_type -> kith.v1.ListFilesRequest
+	7,  // 21: kith.v1.Files.Delete:input_type -> kith.v1.DeleteFileRequest
+	10, // 22: kith.v1.Files.Link:input_type -> kith.v1.LinkFileRequest
+	12, // 23: kith.v1.Files.Shared:input_type -> kith.v1.SharedFilesRequest
+	14, // 24: kith.v1.Files.Open:input_type -> kith.v1.OpenOnceRequest
+	16, // 25: kith.v1.Files.Openable:input_type -> kith.v1.OpenableRequest
+	18, // 26: kith.v1.Files.Upload:input_type -> kith.v1.UploadRequest
+	20, // 27: kith.v1.Files.Progress:input_type -> kith.v1.FileProgressRequest
+	22, // 28: kith.v1.Files.Finish:input_type -> kith.v1.FinishFileRequest
+	24, // 29: kith.v1.Files.Unscanned:input_type -> kith.v1.UnscannedRequest
+	26, // 30: kith.v1.Files.RecordScan:input_type -> kith.v1.RecordScanRequest
+	28, // 31: kith.v1.Files.Rescan:input_type -> kith.v1.RescanFileRequest
+	30, // 32: kith.v1.Files.Describe:input_type -> kith.v1.DescribeFilesRequest
+	32, // 33: kith.v1.Files.Use:input_type -> kith.v1.UseFileRequest
+	34, // 34: kith.v1.Files.Copied:input_type -> kith.v1.FileCopiedRequest
+	36, // 35: kith.v1.Files.Expire:input_type -> kith.v1.ExpireFileRequest
+	38, // 36: kith.v1.Files.Review:input_type -> kith.v1.ReviewFilesRequest
+	40, // 37: kith.v1.Files.Locate:input_type -> kith.v1.LocateFileRequest
+	42, // 38: kith.v1.Files.Find:input_type -> kith.v1.FindFileRequest
+	43, // 39: kith.v1.Files.CheckAttachment:input_type -> kith.v1.CheckAttachmentRequest
+	45, // 40: kith.v1.Files.FindEvidence:input_type -> kith.v1.FindEvidenceFileRequest
+	46, // 41: kith.v1.Files.ShareOwn:input_type -> kith.v1.ShareOwnFileRequest
+	47, // 42: kith.v1.Files.ShareEvidence:input_type -> kith.v1.ShareEvidenceFileRequest
+	48, // 43: kith.v1.Files.ShareBlob:input_type -> kith.v1.ShareBlobRequest
+	49, // 44: kith.v1.Files.AttachEvidence:input_type -> kith.v1.AttachEvidenceFileRequest
+	51, // 45: kith.v1.Files.Reserve:input_type -> kith.v1.ReserveFilesRequest
+	53, // 46: kith.v1.Files.DetachPage:input_type -> kith.v1.DetachPageRequest
+	55, // 47: kith.v1.Files.ForgetPage:input_type -> kith.v1.ForgetFilesPageRequest
+	57, // 48: kith.v1.Files.CloseOnce:input_type -> kith.v1.CloseOnceRequest
+	59, // 49: kith.v1.Files.RetainBlob:input_type -> kith.v1.RetainBlobRequest
+	61, // 50: kith.v1.Files.ReleaseBlob:input_type -> kith.v1.ReleaseBlobRequest
+	63, // 51: kith.v1.Files.GetBlob:input_type -> kith.v1.GetBlobRequest
+	66, // 52: kith.v1.Files.ReplaceObject:input_type -> kith.v1.ReplaceObjectRequest
+	67, // 53: kith.v1.Files.ReplacePartObject:input_type -> kith.v1.ReplacePartObjectRequest
+	69, // 54: kith.v1.Files.Discarded:input_type -> kith.v1.DiscardedRequest
+	71, // 55: kith.v1.Files.Deleted:input_type -> kith.v1.ObjectDeletedRequest
+	3,  // 56: kith.v1.Files.Begin:output_type -> kith.v1.BeginFileResponse
+	5,  // 57: kith.v1.Files.List:output_type -> kith.v1.ListFilesResponse
+	8,  // 58: kith.v1.Files.Delete:output_type -> kith.v1.DeleteFileResponse
+	11, // 59: kith.v1.Files.Link:output_type -> kith.v1.LinkFileResponse
+	13, // 60: kith.v1.Files.Shared:output_type -> kith.v1.SharedFilesResponse
+	15, // 61: kith.v1.Files.Open:output_type -> kith.v1.OpenOnceResponse
+	17, // 62: kith.v1.Files.Openable:output_type -> kith.v1.OpenableResponse
+	19, // 63: kith.v1.Files.Upload:output_type -> kith.v1.UploadResponse
+	21, // 64: kith.v1.Files.Progress:output_type -> kith.v1.FileProgressResponse
+	23, // 65: kith.v1.Files.Finish:output_type -> kith.v1.FinishFileResponse
+	25, // 66: kith.v1.Files.Unscanned:output_type -> kith.v1.UnscannedResponse
+	27, // 67: kith.v1.Files.RecordScan:output_type -> kith.v1.RecordScanResponse
+	29, // 68: kith.v1.Files.Rescan:output_type -> kith.v1.RescanFileResponse
+	31, // 69: kith.v1.Files.Describe:output_type -> kith.v1.DescribeFilesResponse
+	33, // 70: kith.v1.Files.Use:output_type -> kith.v1.UseFileResponse
+	35, // 71: kith.v1.Files.Copied:output_type -> kith.v1.FileCopiedResponse
+	37, // 72: kith.v1.Files.Expire:output_type -> kith.v1.ExpireFileResponse
+	39, // 73: kith.v1.Files.Review:output_type -> kith.v1.ReviewFilesResponse
+	41, // 74: kith.v1.Files.Locate:output_type -> kith.v1.LocateFileResponse
+	41, // 75: kith.v1.Files.Find:output_type -> kith.v1.LocateFileResponse
+	44, // 76: kith.v1.Files.CheckAttachment:output_type -> kith.v1.CheckAttachmentResponse
+	41, // 77: kith.v1.Files.FindEvidence:output_type -> kith.v1.LocateFileResponse
+	50, // 78: kith.v1.Files.ShareOwn:output_type -> kith.v1.ShareFileResponse
+	50, // 79: kith.v1.Files.ShareEvidence:output_type -> kith.v1.ShareFileResponse
+	50, // 80: kith.v1.Files.ShareBlob:output_type -> kith.v1.ShareFileResponse
+	50, // 81: kith.v1.Files.AttachEvidence:output_type -> kith.v1.ShareFileResponse
+	52, // 82: kith.v1.Files.Reserve:output_type -> kith.v1.ReserveFilesResponse
+	54, // 83: kith.v1.Files.DetachPage:output_type -> kith.v1.DetachPageResponse
+	56, // 84: kith.v1.Files.ForgetPage:output_type -> kith.v1.ForgetFilesPageResponse
+	58, // 85: kith.v1.Files.CloseOnce:output_type -> kith.v1.CloseOnceResponse
+	60, // 86: kith.v1.Files.RetainBlob:output_type -> kith.v1.RetainBlobResponse
+	62, // 87: kith.v1.Files.ReleaseBlob:output_type -> kith.v1.ReleaseBlobResponse
+	64, // 88: kith.v1.Files.GetBlob:output_type -> kith.v1.GetBlobResponse
+	68, // 89: kith.v1.Files.ReplaceObject:output_type -> kith.v1.ReplaceObjectResponse
+	68, // 90: kith.v1.Files.ReplacePartObject:output_type -> kith.v1.ReplaceObjectResponse
+	70, // 91: kith.v1.Files.Discarded:output_type -> kith.v1.DiscardedResponse
+	72, // 92: kith.v1.Files.Deleted:output_type -> kith.v1.ObjectDeletedResponse
+	56, // [56:93] is the sub-list for method output_type
+	19, // [19:56] is the sub-list for method input_type
+	19, // [19:19] is the sub-list for extension type_name
+	19, // [19:19] is the sub-list for extension extendee
+	0,  // [0:19] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_files_files_proto_init() }
@@ -4745,7 +5070,7 @@ func file_actors_feature_files_files_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_files_files_proto_rawDesc), len(file_actors_feature_files_files_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   79,
+			NumMessages:   83,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -559,6 +559,44 @@ func (m *GetBlobResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 func (m *GetBlobResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
 func (m *GetBlobResponse) CloneVT() *GetBlobResponse  { return ProtoClone(m).(*GetBlobResponse) }
 
+func (m *ObjectReplacement) SizeVT() int                { return ProtoSize(m) }
+func (m *ObjectReplacement) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ObjectReplacement) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *ObjectReplacement) UnmarshalVT(b []byte) error  { return ProtoMerge(m, b) }
+func (m *ObjectReplacement) CloneVT() *ObjectReplacement { return ProtoClone(m).(*ObjectReplacement) }
+
+func (m *ReplaceObjectRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *ReplaceObjectRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ReplaceObjectRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *ReplaceObjectRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ReplaceObjectRequest) CloneVT() *ReplaceObjectRequest {
+	return ProtoClone(m).(*ReplaceObjectRequest)
+}
+
+func (m *ReplacePartObjectRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *ReplacePartObjectRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ReplacePartObjectRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *ReplacePartObjectRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ReplacePartObjectRequest) CloneVT() *ReplacePartObjectRequest {
+	return ProtoClone(m).(*ReplacePartObjectRequest)
+}
+
+func (m *ReplaceObjectResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *ReplaceObjectResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ReplaceObjectResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *ReplaceObjectResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ReplaceObjectResponse) CloneVT() *ReplaceObjectResponse {
+	return ProtoClone(m).(*ReplaceObjectResponse)
+}
+
 func (m *DiscardedRequest) SizeVT() int                { return ProtoSize(m) }
 func (m *DiscardedRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
 func (m *DiscardedRequest) MarshalToSizedBufferVT(b []byte) (int, error) {

@@ -974,6 +974,7 @@ type DataCopyPart struct {
 	Object        string                 `protobuf:"bytes,1,opt,name=object,proto3" json:"object,omitempty"`
 	Bytes         uint64                 `protobuf:"varint,2,opt,name=bytes,proto3" json:"bytes,omitempty"` // Zero until the object is durable.
 	Sha256        []byte                 `protobuf:"bytes,3,opt,name=sha256,proto3" json:"sha256,omitempty"`
+	Key           []byte                 `protobuf:"bytes,4,opt,name=key,proto3" json:"key,omitempty"` // See OwnFile.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1025,6 +1026,13 @@ func (x *DataCopyPart) GetBytes() uint64 {
 func (x *DataCopyPart) GetSha256() []byte {
 	if x != nil {
 		return x.Sha256
+	}
+	return nil
+}
+
+func (x *DataCopyPart) GetKey() []byte {
+	if x != nil {
+		return x.Key
 	}
 	return nil
 }
@@ -1129,11 +1137,12 @@ const file_actors_feature_rights_holds_proto_rawDesc = "" +
 	"\acase_id\x18\x01 \x01(\x04R\x06caseId\x12\x16\n" +
 	"\x06closed\x18\x02 \x01(\bR\x06closed\"\x0f\n" +
 	"\rHoldsResponse\" \n" +
-	"\x11DataCopyRequested:\v\x92\xb5\x18\a\b\xc1\b\x10\x02\x18\x01\"\xdf\x01\n" +
+	"\x11DataCopyRequested:\v\x92\xb5\x18\a\b\xc1\b\x10\x02\x18\x01\"\xf6\x01\n" +
 	"\fDataCopyPart\x12\x16\n" +
 	"\x06object\x18\x01 \x01(\tR\x06object\x12\x14\n" +
 	"\x05bytes\x18\x02 \x01(\x04R\x05bytes\x12\x16\n" +
-	"\x06sha256\x18\x03 \x01(\fR\x06sha256:\x88\x01\x9a\xb5\x18\x83\x01\b\xc1\a\x1a]to keep a copy of data for a legal order or a written request, even if the account is deleted0\x03@\x01J\x03\x06\a\aR\x04copyR\aattemptR\x05indexX\x01\"W\n" +
+	"\x06sha256\x18\x03 \x01(\fR\x06sha256\x12\x15\n" +
+	"\x03key\x18\x04 \x01(\fB\x03\x80\x01\x01R\x03key:\x88\x01\x9a\xb5\x18\x83\x01\b\xc1\a\x1a]to keep a copy of data for a legal order or a written request, even if the account is deleted0\x03@\x01J\x03\x06\a\aR\x04copyR\aattemptR\x05indexX\x01\"W\n" +
 	"\rLegalCaseLink:F\x9a\xb5\x18B\b\xc2\a\x1a0to locate your data in other parts of the server0\x01@\x01J\x01\x06R\x02idX\x012\xb4\x06\n" +
 	"\x05Holds\x12]\n" +
 	"\x05Start\x12\x1d.kith.v1.StartDataCopyRequest\x1a\x1e.kith.v1.StartDataCopyResponse\"\x15\x8a\xb5\x18\x11\b\a\x12\acase_id(\x010\x01@\x01\x12f\n" +

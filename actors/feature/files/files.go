@@ -85,6 +85,8 @@ var Feature = entity.Feature{Name: "files", Parts: []entity.Part{
 	entity.Command(retainBlob),
 	entity.Command(releaseBlob),
 	entity.Query(getBlob),
+	entity.Command(replaceObject),
+	entity.Command(replacePartObject),
 	entity.Query(discarded),
 	entity.Command(deleted),
 	entity.Verify(pb.Kind_NAME, checkBlobIndex),
