@@ -737,12 +737,13 @@ type EncryptedFile struct {
 	Bytes           uint64                 `protobuf:"varint,1,opt,name=bytes,proto3" json:"bytes,omitempty"`
 	ExpiresAt       int64                  `protobuf:"varint,2,opt,name=expires_at,json=expiresAt,proto3" json:"expires_at,omitempty"` // Midnight UTC, in Unix milliseconds.
 	DeleteTokenHash []byte                 `protobuf:"bytes,3,opt,name=delete_token_hash,json=deleteTokenHash,proto3" json:"delete_token_hash,omitempty"`
-	Content         string                 `protobuf:"bytes,4,opt,name=content,proto3" json:"content,omitempty"`                             // A keyed hash of the object. It is set just before the object is stored.
-	Checksums       []uint32               `protobuf:"fixed32,5,rep,packed,name=checksums,proto3" json:"checksums,omitempty"`                // See FileMetadata.
-	Received        uint64                 `protobuf:"varint,6,opt,name=received,proto3" json:"received,omitempty"`                          // The durable bytes. It equals `bytes` once the file is complete.
-	UploadUntil     int64                  `protobuf:"varint,7,opt,name=upload_until,json=uploadUntil,proto3" json:"upload_until,omitempty"` // When the unfinished upload is deleted: a full hour in Unix milliseconds, or 0.
-	Key             []byte                 `protobuf:"bytes,8,opt,name=key,proto3" json:"key,omitempty"`                                     // See OwnFile.
-	Object          string                 `protobuf:"bytes,9,opt,name=object,proto3" json:"object,omitempty"`                               // The name of the object, if Files.ReplaceObject has changed it.
+	Content         string                 `protobuf:"bytes,4,opt,name=content,proto3" json:"content,omitempty"`                                      // A keyed hash of the object. It is set just before the object is stored.
+	Checksums       []uint32               `protobuf:"fixed32,5,rep,packed,name=checksums,proto3" json:"checksums,omitempty"`                         // See FileMetadata.
+	Received        uint64                 `protobuf:"varint,6,opt,name=received,proto3" json:"received,omitempty"`                                   // The durable bytes. It equals `bytes` once the file is complete.
+	UploadUntil     int64                  `protobuf:"varint,7,opt,name=upload_until,json=uploadUntil,proto3" json:"upload_until,omitempty"`          // When the unfinished upload is deleted: a full hour in Unix milliseconds, or 0.
+	Key             []byte                 `protobuf:"bytes,8,opt,name=key,proto3" json:"key,omitempty"`                                              // See OwnFile.
+	Object          string                 `protobuf:"bytes,9,opt,name=object,proto3" json:"object,omitempty"`                                        // The name of the object, if Files.ReplaceObject has changed it.
+	ReservedObject  string                 `protobuf:"bytes,10,opt,name=reserved_object,json=reservedObject,proto3" json:"reserved_object,omitempty"` // The name reserved for an encrypted copy. See Files.ReplaceObject.
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -840,6 +841,13 @@ func (x *EncryptedFile) GetObject() string {
 	return ""
 }
 
+func (x *EncryptedFile) GetReservedObject() string {
+	if x != nil {
+		return x.ReservedObject
+	}
+	return ""
+}
+
 var File_actors_feature_files_encrypted_files_proto protoreflect.FileDescriptor
 
 const file_actors_feature_files_encrypted_files_proto_rawDesc = "" +
@@ -889,7 +897,7 @@ const file_actors_feature_files_encrypted_files_proto_rawDesc = "" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12!\n" +
 	"\fdelete_token\x18\x03 \x01(\tR\vdeleteToken\",\n" +
 	"\x1aExpireEncryptedFileRequest\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\tR\x02id\"\xdb\x02\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\"\x84\x03\n" +
 	"\rEncryptedFile\x12\x14\n" +
 	"\x05bytes\x18\x01 \x01(\x04R\x05bytes\x12\x1d\n" +
 	"\n" +
@@ -900,7 +908,9 @@ const file_actors_feature_files_encrypted_files_proto_rawDesc = "" +
 	"\breceived\x18\x06 \x01(\x04R\breceived\x12!\n" +
 	"\fupload_until\x18\a \x01(\x03R\vuploadUntil\x12\x15\n" +
 	"\x03key\x18\b \x01(\fB\x03\x80\x01\x01R\x03key\x12\x16\n" +
-	"\x06object\x18\t \x01(\tR\x06object:C\x9a\xb5\x18?\b\xd8\x06\x1a-to deliver the attachments of encrypted chats0\x03@\x01J\x01\bR\x02idX\x012\xe3\a\n" +
+	"\x06object\x18\t \x01(\tR\x06object\x12'\n" +
+	"\x0freserved_object\x18\n" +
+	" \x01(\tR\x0ereservedObject:C\x9a\xb5\x18?\b\xd8\x06\x1a-to deliver the attachments of encrypted chats0\x03@\x01J\x01\bR\x02idX\x012\xe3\a\n" +
 	"\x0eEncryptedFiles\x12Z\n" +
 	"\x05Begin\x12\".kith.v1.BeginEncryptedFileRequest\x1a#.kith.v1.BeginEncryptedFileResponse\"\b\x8a\xb5\x18\x04@\x01`\x01\x12]\n" +
 	"\x06Delete\x12#.kith.v1.DeleteEncryptedFileRequest\x1a$.kith.v1.DeleteEncryptedFileResponse\"\b\x8a\xb5\x18\x04@\x01`\x01\x12f\n" +

@@ -3300,7 +3300,7 @@ type ObjectReplacement struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	OldObject     string                 `protobuf:"bytes,1,opt,name=old_object,json=oldObject,proto3" json:"old_object,omitempty"`
 	NewObject     string                 `protobuf:"bytes,2,opt,name=new_object,json=newObject,proto3" json:"new_object,omitempty"`
-	Key           []byte                 `protobuf:"bytes,3,opt,name=key,proto3" json:"key,omitempty"` // The key of the new object.
+	Key           []byte                 `protobuf:"bytes,3,opt,name=key,proto3" json:"key,omitempty"` // The key of the new object. If empty, the request only reserves its name.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3494,7 +3494,7 @@ func (x *ReplacePartObjectRequest) GetReplacement() *ObjectReplacement {
 
 type ReplaceObjectResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Replaced      bool                   `protobuf:"varint,1,opt,name=replaced,proto3" json:"replaced,omitempty"` // False if the row was deleted or refers to a third object.
+	Accepted      bool                   `protobuf:"varint,1,opt,name=accepted,proto3" json:"accepted,omitempty"` // False if the row has changed, or another attempt has taken over.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3529,9 +3529,9 @@ func (*ReplaceObjectResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{66}
 }
 
-func (x *ReplaceObjectResponse) GetReplaced() bool {
+func (x *ReplaceObjectResponse) GetAccepted() bool {
 	if x != nil {
-		return x.Replaced
+		return x.Accepted
 	}
 	return false
 }
@@ -4358,13 +4358,14 @@ func (x *EvidenceFile) GetMetadata() *FileMetadata {
 // An IndexedBlob maps a content hash to the object shared by all files with that content. It does not
 // identify any user.
 type IndexedBlob struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Object        string                 `protobuf:"bytes,1,opt,name=object,proto3" json:"object,omitempty"`
-	Bytes         uint64                 `protobuf:"varint,2,opt,name=bytes,proto3" json:"bytes,omitempty"`
-	Files         uint32                 `protobuf:"varint,3,opt,name=files,proto3" json:"files,omitempty"`
-	Key           []byte                 `protobuf:"bytes,4,opt,name=key,proto3" json:"key,omitempty"` // See OwnFile.
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Object         string                 `protobuf:"bytes,1,opt,name=object,proto3" json:"object,omitempty"`
+	Bytes          uint64                 `protobuf:"varint,2,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	Files          uint32                 `protobuf:"varint,3,opt,name=files,proto3" json:"files,omitempty"`
+	Key            []byte                 `protobuf:"bytes,4,opt,name=key,proto3" json:"key,omitempty"`                                             // See OwnFile.
+	ReservedObject string                 `protobuf:"bytes,5,opt,name=reserved_object,json=reservedObject,proto3" json:"reserved_object,omitempty"` // The name reserved for an encrypted copy. See Files.ReplaceObject.
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *IndexedBlob) Reset() {
@@ -4423,6 +4424,13 @@ func (x *IndexedBlob) GetKey() []byte {
 		return x.Key
 	}
 	return nil
+}
+
+func (x *IndexedBlob) GetReservedObject() string {
+	if x != nil {
+		return x.ReservedObject
+	}
+	return ""
 }
 
 // A DiscardedObject is an object that is pending deletion. It needs its own row, because a storage outage
@@ -4725,7 +4733,7 @@ const file_actors_feature_files_files_proto_rawDesc = "" +
 	"\x05index\x18\x04 \x01(\rR\x05index\x12<\n" +
 	"\vreplacement\x18\x05 \x01(\v2\x1a.kith.v1.ObjectReplacementR\vreplacement\"3\n" +
 	"\x15ReplaceObjectResponse\x12\x1a\n" +
-	"\breplaced\x18\x01 \x01(\bR\breplaced\"$\n" +
+	"\baccepted\x18\x01 \x01(\bR\baccepted\"$\n" +
 	"\x10DiscardedRequest\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\"+\n" +
 	"\x11DiscardedResponse\x12\x16\n" +
@@ -4795,12 +4803,13 @@ const file_actors_feature_files_files_proto_rawDesc = "" +
 	"\fEvidenceFile\x12\x18\n" +
 	"\aentries\x18\x01 \x01(\rR\aentries\x12\x18\n" +
 	"\acontent\x18\x02 \x01(\tR\acontent\x121\n" +
-	"\bmetadata\x18\x03 \x01(\v2\x15.kith.v1.FileMetadataR\bmetadata:[\x9a\xb5\x18W\b\xb0\a\x1aDto keep reported files as evidence, even if their owner deletes them0\x03@\x01J\x01\bR\x03refX\x01\"\xa3\x01\n" +
+	"\bmetadata\x18\x03 \x01(\v2\x15.kith.v1.FileMetadataR\bmetadata:[\x9a\xb5\x18W\b\xb0\a\x1aDto keep reported files as evidence, even if their owner deletes them0\x03@\x01J\x01\bR\x03refX\x01\"\xcc\x01\n" +
 	"\vIndexedBlob\x12\x16\n" +
 	"\x06object\x18\x01 \x01(\tR\x06object\x12\x14\n" +
 	"\x05bytes\x18\x02 \x01(\x04R\x05bytes\x12\x14\n" +
 	"\x05files\x18\x03 \x01(\rR\x05files\x12\x15\n" +
-	"\x03key\x18\x04 \x01(\fB\x03\x80\x01\x01R\x03key:9\x9a\xb5\x185\b\xa5\x02\x1a\x1eto deduplicate identical files0\x03@\x01J\x01\bR\acontentX\x01\"y\n" +
+	"\x03key\x18\x04 \x01(\fB\x03\x80\x01\x01R\x03key\x12'\n" +
+	"\x0freserved_object\x18\x05 \x01(\tR\x0ereservedObject:9\x9a\xb5\x185\b\xa5\x02\x1a\x1eto deduplicate identical files0\x03@\x01J\x01\bR\acontentX\x01\"y\n" +
 	"\x0fDiscardedObject\x12\x16\n" +
 	"\x06object\x18\x01 \x01(\tR\x06object:N\x9a\xb5\x18J\b\x94\x04\x1a7to retry deleting a file from storage until it succeeds0\x03@\x01J\x01\x06R\x03seqX\x01\"z\n" +
 	"\rBlobIndexSize\x12\x14\n" +

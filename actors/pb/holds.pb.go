@@ -970,13 +970,14 @@ func (*DataCopyRequested) Descriptor() ([]byte, []int) {
 
 // A DataCopyPart refers to the object that stores one range of a copy's ZIP file.
 type DataCopyPart struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Object        string                 `protobuf:"bytes,1,opt,name=object,proto3" json:"object,omitempty"`
-	Bytes         uint64                 `protobuf:"varint,2,opt,name=bytes,proto3" json:"bytes,omitempty"` // Zero until the object is durable.
-	Sha256        []byte                 `protobuf:"bytes,3,opt,name=sha256,proto3" json:"sha256,omitempty"`
-	Key           []byte                 `protobuf:"bytes,4,opt,name=key,proto3" json:"key,omitempty"` // See OwnFile.
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Object         string                 `protobuf:"bytes,1,opt,name=object,proto3" json:"object,omitempty"`
+	Bytes          uint64                 `protobuf:"varint,2,opt,name=bytes,proto3" json:"bytes,omitempty"` // Zero until the object is durable.
+	Sha256         []byte                 `protobuf:"bytes,3,opt,name=sha256,proto3" json:"sha256,omitempty"`
+	Key            []byte                 `protobuf:"bytes,4,opt,name=key,proto3" json:"key,omitempty"`                                             // See OwnFile.
+	ReservedObject string                 `protobuf:"bytes,5,opt,name=reserved_object,json=reservedObject,proto3" json:"reserved_object,omitempty"` // The name reserved for an encrypted copy. See Files.ReplaceObject.
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *DataCopyPart) Reset() {
@@ -1035,6 +1036,13 @@ func (x *DataCopyPart) GetKey() []byte {
 		return x.Key
 	}
 	return nil
+}
+
+func (x *DataCopyPart) GetReservedObject() string {
+	if x != nil {
+		return x.ReservedObject
+	}
+	return ""
 }
 
 // A LegalCaseLink refers to an open legal case about the user. It is not exported, because it would reveal the order.
@@ -1137,12 +1145,13 @@ const file_actors_feature_rights_holds_proto_rawDesc = "" +
 	"\acase_id\x18\x01 \x01(\x04R\x06caseId\x12\x16\n" +
 	"\x06closed\x18\x02 \x01(\bR\x06closed\"\x0f\n" +
 	"\rHoldsResponse\" \n" +
-	"\x11DataCopyRequested:\v\x92\xb5\x18\a\b\xc1\b\x10\x02\x18\x01\"\xf6\x01\n" +
+	"\x11DataCopyRequested:\v\x92\xb5\x18\a\b\xc1\b\x10\x02\x18\x01\"\x9f\x02\n" +
 	"\fDataCopyPart\x12\x16\n" +
 	"\x06object\x18\x01 \x01(\tR\x06object\x12\x14\n" +
 	"\x05bytes\x18\x02 \x01(\x04R\x05bytes\x12\x16\n" +
 	"\x06sha256\x18\x03 \x01(\fR\x06sha256\x12\x15\n" +
-	"\x03key\x18\x04 \x01(\fB\x03\x80\x01\x01R\x03key:\x88\x01\x9a\xb5\x18\x83\x01\b\xc1\a\x1a]to keep a copy of data for a legal order or a written request, even if the account is deleted0\x03@\x01J\x03\x06\a\aR\x04copyR\aattemptR\x05indexX\x01\"W\n" +
+	"\x03key\x18\x04 \x01(\fB\x03\x80\x01\x01R\x03key\x12'\n" +
+	"\x0freserved_object\x18\x05 \x01(\tR\x0ereservedObject:\x88\x01\x9a\xb5\x18\x83\x01\b\xc1\a\x1a]to keep a copy of data for a legal order or a written request, even if the account is deleted0\x03@\x01J\x03\x06\a\aR\x04copyR\aattemptR\x05indexX\x01\"W\n" +
 	"\rLegalCaseLink:F\x9a\xb5\x18B\b\xc2\a\x1a0to locate your data in other parts of the server0\x01@\x01J\x01\x06R\x02idX\x012\xb4\x06\n" +
 	"\x05Holds\x12]\n" +
 	"\x05Start\x12\x1d.kith.v1.StartDataCopyRequest\x1a\x1e.kith.v1.StartDataCopyResponse\"\x15\x8a\xb5\x18\x11\b\a\x12\acase_id(\x010\x01@\x01\x12f\n" +
