@@ -1,0 +1,3 @@
+channels: [conda-forge]
+dependencies:
+  - vault=2.0.1
