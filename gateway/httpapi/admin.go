@@ -18,6 +18,8 @@ import (
 type Admin interface {
 	// Backup creates a backup and returns its path or "s3:NAME". The name defaults to a timestamp.
 	Backup(name string) (dir string, files BackupFiles, err error)
+	// KeyReminder explains how to save the encryption key. It returns "" once a saved key has been verified.
+	KeyReminder() string
 	// CheckFiles checks the stored file objects against the rows that reference them. It returns a
 	// files.CheckResult.
 	CheckFiles(FilesCheckRequest) (any, error)
@@ -69,6 +71,8 @@ type BackupResult struct {
 	Dir    string      `json:"dir"`
 	TookMs int64       `json:"took_ms"`
 	Files  BackupFiles `json:"files"`
+
+	KeyReminder string `json:"key_reminder,omitempty"`
 }
 
 // BackupFiles summarizes the uploaded file objects in a backup.
@@ -360,7 +364,7 @@ func backup(a Admin, body []byte) (any, error) {
 	if err != nil {
 		return nil, fmt.Errorf("back up: %w", err)
 	}
-	return BackupResult{Dir: dir, TookMs: time.Since(began).Milliseconds(), Files: copied}, nil
+	return BackupResult{Dir: dir, TookMs: time.Since(began).Milliseconds(), Files: copied, KeyReminder: a.KeyReminder()}, nil
 }
 
 // checkFiles handles POST /admin/files/check.

@@ -16,6 +16,8 @@ import (
 // fakeAdmin is an Admin that records its calls.
 type fakeAdmin struct{ replayed int }
 
+func (a *fakeAdmin) KeyReminder() string { return "" }
+
 func (a *fakeAdmin) Backup(name string) (string, BackupFiles, error) {
 	switch name {
 	case "taken":

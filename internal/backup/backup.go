@@ -1,6 +1,7 @@
 // Package backup stores, lists and expires backups in a directory or an S3 bucket.
 //
-// A backup consists of a store checkpoint, the uploaded files, the key fingerprints and a manifest.
+// A backup consists of a store checkpoint, the uploaded files, the key fingerprints and a manifest. An
+// encrypted backup also has the keyring and the encrypted signing keys, but never a key holder's key.
 // Package server creates backups, and package cli restores them.
 package backup
 
@@ -25,8 +26,11 @@ const (
 	// S3Prefix precedes the name of a backup in the bucket, in Info.Location and on the command line.
 	S3Prefix = "s3:"
 
-	// manifestFile is in a subdirectory because a restore copies all top-level files into the store.
-	manifestFile = "meta/backup.json"
+	// MetaDir contains the manifest and the keys. It is a subdirectory because a restore copies all top-level
+	// files into the store.
+	MetaDir = "meta"
+
+	manifestFile = MetaDir + "/backup.json"
 )
 
 // Info describes a backup. Its JSON encoding is the backup's manifest.

@@ -52,8 +52,9 @@ func (BackupCmd) Help() string {
 The server stays online and writes the backup to backup.s3 or backup.dir. To back up automatically, set
 backup.schedule.
 
-A backup contains every acknowledged write and all uploaded files, except files stored in files.s3. Back up
-the keys (<data_dir>/keys) and the configuration separately.`
+A backup contains every acknowledged write and all uploaded files, except files stored in files.s3. It is
+encrypted like the store. Save the encryption key and the configuration separately: without the key, no backup
+can be restored.`
 }
 
 // Run implements `kith backup create`.
@@ -68,8 +69,16 @@ func (c *BackupCmd) Execute(out io.Writer) error {
 	if c.JSON {
 		return printJSON(out, done)
 	}
-	_, err := fmt.Fprintf(out, "backed up to %s in %d ms\n%s", done.Dir, done.TookMs, backupFilesText(done.Files))
+	_, err := fmt.Fprintf(out, "backed up to %s in %d ms\n%s%s", done.Dir, done.TookMs, backupFilesText(done.Files), reminderText(done.KeyReminder))
 	return err
+}
+
+// reminderText formats a key reminder, which may be empty, as a paragraph with one sentence per line.
+func reminderText(reminder string) string {
+	if reminder == "" {
+		return ""
+	}
+	return "\n" + strings.ReplaceAll(reminder, ". ", ".\n") + "\n"
 }
 
 // backupFilesText describes the uploaded files in a backup.

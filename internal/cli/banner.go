@@ -26,6 +26,8 @@ type banner struct {
 	HTTP      string `json:"http"`
 	Internal  string `json:"internal"`
 
+	KeyReminder string `json:"key_reminder,omitempty"`
+
 	operator string // path of the operator socket
 }
 
@@ -41,8 +43,14 @@ func (c *ServeCmd) printBanner(out io.Writer, n *server.Node) error {
 	if addr := n.Socket.Addr(socket.Stream); addr != nil {
 		w.TCP = n.Config.URLOf("tcp", addr.String())
 	}
+	if w.KeyReminder = n.Config.KeyReminder(); c.temporary && w.KeyReminder != "" && len(n.Config.Encryption.Holders) == 0 {
+		w.KeyReminder = "Encryption key: " + n.Config.DefaultKeyFile() + " (deleted on exit; copy it if you keep a backup)"
+	}
 	if c.JSON {
 		return json.NewEncoder(out).Encode(w)
+	}
+	if _, err := io.WriteString(out, reminderText(w.KeyReminder)); err != nil {
+		return err
 	}
 	links := signInLinks(n, out, demoUsers...)
 	if links == "" {

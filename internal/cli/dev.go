@@ -161,7 +161,7 @@ func (c *DevCmd) runDemo(n *server.Node) error {
 func (c *DevCmd) simulateUsers(ctx context.Context, n *server.Node) error {
 	serve := ServeCmd{Flags: c.Flags}
 	if !c.Keep {
-		serve.DataDir = n.Config.DataDir
+		serve.DataDir, serve.temporary = n.Config.DataDir, true
 	}
 	welcome := func() error { return serve.printBanner(os.Stdout, n) }
 	if c.Logs != "" {

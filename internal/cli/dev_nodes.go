@@ -87,7 +87,7 @@ func (c *DevCmd) runNodes(cfg config.Config, fakeModel string) error {
 		links = d.signInLinks(front, tenant) + "\nOr sign up at " + signInAddress(d.url) + " with any email address. The code will appear here.\n"
 	}
 	d.show(fmt.Sprintf("\nKith is ready. Open each link in its own browser tab, then try killing a node while you chat:\n\n%s\n"+
-		"Data and logs: %s\n", links, d.dir), "")
+		"Data, encryption keys and logs: %s\n", links, d.dir), "")
 	defer singleKeys()()
 	d.children.Go(func() { t.Run(ctx) })
 	keys := make(chan byte)

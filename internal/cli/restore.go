@@ -22,12 +22,14 @@ import (
 	"kith/internal/datadir"
 	"kith/storage"
 	"kith/storage/keyfile"
+	"kith/storage/keyring"
 	"kith/storage/objects"
 )
 
 // RestoreCmd creates a data directory from a backup.
 type RestoreCmd struct {
 	StoreFlags
+	UnlockFlags
 
 	Src  string `arg:"" help:"Backup directory, s3:NAME, or a stopped server's data directory or store."`
 	Dest string `arg:"" help:"Data directory to restore into. It must not contain a store."`
@@ -37,6 +39,7 @@ type RestoreCmd struct {
 
 	Erased []string `type:"existingfile" sep:"none" placeholder:"FILE" help:"Additional erasure list to merge, such as another node's erased.txt. Can be repeated."`
 
+	Encrypt  bool `help:"Encrypt an unencrypted store or backup, using the configured key holders or a new key file."`
 	NoVerify bool `help:"Skip checking the backup for corruption and missing files."`
 	Salvage  bool `help:"Recover the readable parts of a damaged store and report what was lost."`
 	Older    bool `help:"With --salvage, replace lost rows with older versions. Deleted data may reappear."`
@@ -49,12 +52,13 @@ type RestoreCmd struct {
 func (RestoreCmd) Help() string {
 	return `Examples:
 
-  kith restore /backups/2026-03-01 /var/lib/kith
+  kith restore /backups/2026-03-01 /var/lib/kith --key-file saved.key
   kith serve --data-dir /var/lib/kith
   kith restore s3:2026-03-01-030000 /var/lib/kith --config kith.toml
   kith restore --files-dir /srv/files /backups/2026-03-01 /var/lib/kith
   kith restore --rehearsal /backups/2026-03-01 /tmp/try
   kith restore --salvage ./data ./saved
+  kith restore --encrypt ./data ./encrypted
 
 Clients detect the restore and resync automatically. Users who were erased after the backup are erased again at
 startup, based on the erased.txt file next to the backup.
@@ -62,9 +66,12 @@ startup, based on the erased.txt file next to the backup.
 If the original server is still in use, always pass --rehearsal. Otherwise the copy notifies real users and
 deletes files that the original needs.
 
-Backups do not contain keys, and the server does not start without them. Copy the old keys to DEST/keys, or move
-"store" out of the old data directory and restore in place. If the keys are lost, delete DEST/fingerprints. The
-server then generates new keys, which signs everyone out.
+An encrypted backup needs the key that the server had when it created the backup. Pass it with --key-file, or pass
+the key holders with --config. The signing keys are restored from the backup. To restore in place, move "store"
+out of the data directory first. A restore never replaces a key or a keyring.
+
+An unencrypted backup has no signing keys. Copy the old keys to DEST/keys. If they are lost, delete
+DEST/fingerprints. The server then generates new keys, which signs everyone out.
 
 If you have no usable backup, --salvage recovers the readable parts of a damaged store. It skips every row that a
 damaged block may have changed, which can be most of the store if the block is recent. Add --older to use older
@@ -100,26 +107,18 @@ func (c *RestoreCmd) Execute(out, terminal io.Writer) error {
 	if err := datadir.MayRestore(c.Dest); err != nil {
 		return err
 	}
+	if !pathExists(c.Dest) {
+		defer os.Remove(c.Dest) //nolint:errcheck // It succeeds only if the restore was refused, which leaves Dest empty.
+	}
 	scratch := filepath.Join(c.Dest, keyfile.TempPrefix+"download") // On the same disk, so that files can be hard-linked.
 	return c.withDownload(c.Src, scratch, c.NoVerify || c.Salvage, func(dir string) error { return c.restore(dir, out, terminal) })
 }
 
 // restore restores from src, which is Src or its downloaded copy.
 func (c *RestoreCmd) restore(src string, out, terminal io.Writer) error {
-	from, err := storeDir(src)
+	from, plan, err := c.prepare(src, terminal)
 	if err != nil {
 		return err
-	}
-	if err := storage.CheckFormat(from); err != nil {
-		return err
-	}
-	if err := datadir.MayRestore(c.Dest); err != nil {
-		return err
-	}
-	if !c.NoVerify && !c.Salvage {
-		if err := c.verify(from, terminal); err != nil {
-			return err
-		}
 	}
 	if err := c.markRehearsal(); err != nil {
 		return err
@@ -133,20 +132,23 @@ func (c *RestoreCmd) restore(src string, out, terminal io.Writer) error {
 	if err := storage.RemoveScratch(filepath.Join(c.Dest, datadir.Index)); err != nil {
 		return fmt.Errorf("delete the old search index: %w", err)
 	}
-	if err := c.restoreFingerprints(from, terminal); err != nil {
+	if err := plan.write(terminal); err != nil {
+		return fmt.Errorf("restore the keys: %w", err)
+	}
+	if err := c.restoreFingerprints(from.Dir, terminal); err != nil {
 		return fmt.Errorf("restore key fingerprints: %w", err)
 	}
 	// Restore the files before the store, whose presence marks the restore as complete.
-	objects, err := c.restoreFiles(from, terminal)
+	objects, err := c.restoreFiles(from.Dir, terminal)
 	if err != nil {
 		return fmt.Errorf("restore the files: %w", err)
 	}
+	to := storage.Location{Dir: filepath.Join(c.Dest, datadir.Store), Keys: plan.keys}
 	if c.Salvage {
-		return c.salvage(from, objects, out, terminal)
+		return c.salvage(from.Location, to, objects, out, terminal)
 	}
-	to := filepath.Join(c.Dest, datadir.Store)
 	far := &progress{out: terminal}
-	done, err := storage.Copy(storage.Location{Dir: from}, storage.Location{Dir: to}, func(so storage.CopyProgress) { far.show("%d files, %d MiB", so.Files, so.Bytes>>20) })
+	done, err := storage.Copy(from.Location, to, func(so storage.CopyProgress) { far.show("%d files, %d MiB", so.Files, so.Bytes>>20) })
 	far.clear()
 	if err != nil {
 		return err
@@ -160,6 +162,24 @@ func (c *RestoreCmd) restore(src string, out, terminal io.Writer) error {
 	}
 	_, err = fmt.Fprintf(out, "restored the store (%s)%s\n\n%s\n", humanize.IBytes(uint64(done.Bytes)), c.howToStart(objects), note)
 	return err
+}
+
+// prepare unlocks and checks the source and the destination. It changes neither.
+func (c *RestoreCmd) prepare(src string, terminal io.Writer) (from unlockedStore, plan *keyPlan, err error) {
+	cfg, err := c.load()
+	if err != nil {
+		return from, nil, err
+	}
+	if err := datadir.MayRestore(c.Dest); err != nil {
+		return from, nil, err
+	}
+	if from, err = c.unlock(cfg, src, c.Dest); err != nil {
+		return from, nil, err
+	}
+	if plan, err = c.planKeys(cfg, from); err != nil {
+		return from, nil, err
+	}
+	return from, plan, c.verify(from, terminal)
 }
 
 // markRehearsal marks Dest as a test copy if --rehearsal is set. It rejects a real restore into a former
@@ -195,7 +215,10 @@ const rollbackWarning = `A restore rolls back all changes made after the backup,
 old passwords and revoked server keys work again, and newer account deletion requests are lost.
 Notify your users and review kith key list.`
 
-func (c *RestoreCmd) verify(from string, terminal io.Writer) error {
+func (c *RestoreCmd) verify(from unlockedStore, terminal io.Writer) error {
+	if c.NoVerify || c.Salvage {
+		return requireMatchingKeyring(from.Location)
+	}
 	report, err := verify(from, c.FilesFrom, terminal, func(entity.Problem, int) error { return nil }, 1)
 	if err != nil || report.OK {
 		return err
@@ -206,6 +229,18 @@ func (c *RestoreCmd) verify(from string, terminal io.Writer) error {
 	}
 	return fmt.Errorf("the backup has %s, starting with: %s %s; `kith verify %s` lists all problems, and %s",
 		plural(report.Counts.Problems, "problem"), report.Problems[0].Entity, report.Problems[0].Text, c.Src, anyway)
+}
+
+// requireMatchingKeyring returns an error if the store needs a key that its keyring lacks. It ignores damage.
+func requireMatchingKeyring(store storage.Location) error {
+	db, err := storage.Open(storage.Config{Dir: store.Dir, Keys: store.Keys, Salvage: func(string, error) {}, Logger: slog.New(slog.DiscardHandler)})
+	switch {
+	case err == nil:
+		return db.Close()
+	case errors.Is(err, keyring.ErrUnknownKey):
+		return err
+	}
+	return nil
 }
 
 // restoreErased copies the erasure list into the new data directory.
@@ -231,7 +266,7 @@ func (c *RestoreCmd) restoreFingerprints(from string, terminal io.Writer) error 
 	for _, tenant := range tenants {
 		key := auth.OwnKeyPath(c.Dest, tenant)
 		if _, err := os.Stat(key); err != nil {
-			fmt.Fprintf(terminal, "Keys are not restored. Before you start the server, copy the old server's key to %s, or "+
+			fmt.Fprintf(terminal, "A signing key was not restored. Before you start the server, copy the old server's key to %s, or "+
 				"delete %s to generate a new key, which signs everyone out.\n", key, filepath.Join(c.Dest, datadir.Fingerprints, tenant))
 		}
 	}
@@ -324,24 +359,24 @@ type salvageReport struct {
 }
 
 // salvage restores the readable parts of a damaged store and reports what was lost.
-func (c *RestoreCmd) salvage(from string, objects httpapi.BackupFiles, out, terminal io.Writer) error {
+func (c *RestoreCmd) salvage(from, to storage.Location, objects httpapi.BackupFiles, out, terminal io.Writer) error {
 	far := &progress{out: terminal}
 	result := salvageReport{From: c.Src, DataDir: c.Dest, Lost: []string{}, Objects: objects}
 	lost := func(text string) { result.Lost = append(result.Lost, text) }
 	var err error
-	result.SalvageProgress, err = storage.Salvage(storage.Location{Dir: from}, storage.Location{Dir: filepath.Join(c.Dest, datadir.Store)}, c.Older,
+	result.SalvageProgress, err = storage.Salvage(from, to, c.Older,
 		func(l storage.Gap) { lost(lostText(l)) },
 		func(_ string, err error) { lost(err.Error()) },
 		func(so storage.SalvageProgress) { far.show("%d rows, %d MiB", so.Rows, so.Bytes>>20) })
 	far.clear()
 	if err == nil {
-		err = checkSalvaged(filepath.Join(c.Dest, datadir.Store), result.Lost)
+		err = checkSalvaged(to, result.Lost)
 	}
 	switch {
 	case errors.Is(err, entity.ErrNodeLost) && !c.Older:
 		err = fmt.Errorf("%w, or salvage into another directory with --older", err)
 	case err == nil && c.Older:
-		err = skipCommits(filepath.Join(c.Dest, datadir.Store))
+		err = skipCommits(to)
 	}
 	if err != nil {
 		return err
@@ -370,8 +405,8 @@ const afterSalvage = `Next steps:
   3. Stop the server and run kith verify. It lists messages that erasure would miss because of lost rows.`
 
 // checkSalvaged returns an error if a server could not start with the salvaged store.
-func checkSalvaged(dir string, lost []string) error {
-	db, err := storage.Open(storage.Config{Dir: dir, ReadOnly: true, Logger: slog.New(slog.DiscardHandler)})
+func checkSalvaged(store storage.Location, lost []string) error {
+	db, err := storage.Open(storage.Config{Dir: store.Dir, Keys: store.Keys, ReadOnly: true, Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		return err
 	}
@@ -393,8 +428,8 @@ const skippedCommits = 1 << 32
 
 // skipCommits advances the store's revision. With --older, the salvaged revision counter may be behind the
 // revisions in other rows.
-func skipCommits(dir string) error {
-	db, err := storage.Open(storage.Config{Dir: dir, MustExist: true, Logger: slog.New(slog.DiscardHandler)})
+func skipCommits(store storage.Location) error {
+	db, err := storage.Open(storage.Config{Dir: store.Dir, Keys: store.Keys, MustExist: true, Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		return err
 	}

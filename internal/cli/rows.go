@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"encoding/hex"
 	"encoding/json"
 	"errors"
@@ -21,6 +22,7 @@ import (
 // RowsCmd prints the stored rows of a user or conversation.
 type RowsCmd struct {
 	StoreFlags
+	UnlockFlags
 
 	Entity string `arg:"" help:"u:<user id>, c:<conversation id>, or an address from the output of kith verify."`
 	Dir    string `arg:"" optional:"" help:"Store, backup or data directory. Default: the configured data directory."`
@@ -59,11 +61,15 @@ func (c *RowsCmd) Execute(out, notes io.Writer) (err error) {
 	if err != nil {
 		return err
 	}
-	dir, err := c.store(c.Dir)
+	cfg, err := c.load()
 	if err != nil {
 		return err
 	}
-	db, err := storage.Open(storage.Config{Dir: dir, MustExist: true, Logger: slog.New(slog.DiscardHandler)})
+	store, err := c.unlock(cfg, cmp.Or(c.Dir, cfg.DataDir), "")
+	if err != nil {
+		return err
+	}
+	db, err := storage.Open(storage.Config{Dir: store.Dir, Keys: store.Keys, ReadOnly: true, Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		return err
 	}

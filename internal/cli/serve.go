@@ -22,7 +22,8 @@ type ServeCmd struct {
 	AcceptClock bool `help:"Trust the system clock even if it is far from the time of the last commit. For a running server, use kith clock accept."`
 	JSON        bool `name:"json" help:"When ready, print the addresses as one line of JSON."`
 
-	adjust func(*config.Config) // optional configuration hook for kith dev
+	adjust    func(*config.Config) // optional configuration hook for kith dev
+	temporary bool                 // kith dev deletes the data directory on exit
 }
 
 // Help returns the detailed help for `kith serve`.

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,12 +19,14 @@ import (
 	"kith/internal/server"
 	"kith/internal/service/files"
 	"kith/storage"
+	"kith/storage/keyring"
 	"kith/storage/objects"
 )
 
 // VerifyCmd checks a store for corruption and inconsistencies.
 type VerifyCmd struct {
 	StoreFlags
+	UnlockFlags
 
 	Dir  string `arg:"" optional:"" help:"Store, data directory, backup directory or s3:NAME. Default: the configured data directory."`
 	Most int    `default:"100" placeholder:"N" help:"Print at most N problems. The rest are only counted."`
@@ -37,6 +40,7 @@ func (VerifyCmd) Help() string {
   kith verify                         # the store in ./data of a stopped server
   kith verify /backups/2026-03-01     # a backup
   kith verify s3:NAME -c kith.toml    # a backup in S3, downloaded to TMPDIR
+  kith verify BACKUP --key-file COPY  # also tests your saved copy of the encryption key
   kith verify --json | jq .problems
 
 Reads every row without modifying the store. It reports missing events, unreadable rows, incorrect counts and
@@ -44,7 +48,10 @@ undeliverable internal commands. If a store file is damaged, it reports the file
 conversations, then continues. The exit code is 1 if there are problems.
 
 Uploaded files in the backup or data directory are also verified. For files in S3 or files.dir, run kith files
-check --read on a running server.`
+check --read on a running server.
+
+The server reminds you to save its encryption key until you verify a backup with keys from outside the data
+directory. Run the command on the server's machine, with the server's configuration.`
 }
 
 // Run implements `kith verify`.
@@ -59,6 +66,7 @@ type verifyReport struct {
 	Problems []verifyProblem    `json:"problems"` // limited by --most
 
 	FilesChecked bool `json:"files_checked"` // all referenced objects were checked
+	KeyVerified  bool `json:"key_verified"`  // the server no longer reminds the operator to save the key
 }
 
 type verifyProblem struct {
@@ -68,24 +76,29 @@ type verifyProblem struct {
 
 // Execute is like Run, but takes its inputs and outputs as arguments.
 func (c *VerifyCmd) Execute(out, terminal io.Writer) error {
-	if strings.HasPrefix(c.Dir, backup.S3Prefix) {
-		scratch, err := os.MkdirTemp("", "kith-verify-")
-		if err != nil {
-			return err
-		}
-		err = c.withDownload(c.Dir, filepath.Join(scratch, "download"), false, func(dir string) error { return c.report(dir, c.Dir, out, terminal) })
-		return errors.Join(err, os.Remove(scratch))
-	}
-	dir, err := c.store(c.Dir)
+	cfg, err := c.load()
 	if err != nil {
 		return err
 	}
-	return c.report(dir, dir, out, terminal)
+	if strings.HasPrefix(c.Dir, backup.S3Prefix) {
+		return inTempDir(func(scratch string) error {
+			return c.withDownload(c.Dir, filepath.Join(scratch, "download"), false, func(dir string) error { return c.report(cfg, dir, c.Dir, out, terminal) })
+		})
+	}
+	dir, err := storeDir(cmp.Or(c.Dir, cfg.DataDir))
+	if err != nil {
+		return err
+	}
+	return c.report(cfg, dir, dir, out, terminal)
 }
 
 // report verifies the store in dir and prints the result, labeled with name.
-func (c *VerifyCmd) report(dir, name string, out, terminal io.Writer) error {
-	report, err := verify(dir, "", terminal, func(p entity.Problem, n int) error {
+func (c *VerifyCmd) report(cfg config.Config, dir, name string, out, terminal io.Writer) error {
+	store, err := c.unlock(cfg, dir, "")
+	if err != nil {
+		return err
+	}
+	report, err := verify(store, "", terminal, func(p entity.Problem, n int) error {
 		if c.JSON || n > c.Most {
 			return nil
 		}
@@ -96,6 +109,9 @@ func (c *VerifyCmd) report(dir, name string, out, terminal io.Writer) error {
 		return err
 	}
 	report.Store = name
+	if report.OK && store.isBackup && store.Keys != nil {
+		report.KeyVerified = confirmKeySaved(cfg, store, terminal)
+	}
 	n := report.Counts.Problems
 	if c.JSON {
 		err = printJSON(out, report)
@@ -122,22 +138,29 @@ func (c *VerifyCmd) report(dir, name string, out, terminal io.Writer) error {
 	return nil
 }
 
+// confirmKeySaved tries to turn off the server's key reminder after a backup was verified, and prints the outcome.
+func confirmKeySaved(cfg config.Config, verified unlockedStore, terminal io.Writer) bool {
+	cfg.DataDir = cmp.Or(verified.dataDir, cfg.DataDir)
+	err := cfg.ConfirmKeySaved(context.Background(), verified.holders)
+	switch {
+	case err == nil:
+		fmt.Fprintf(terminal, "The key opens this backup and %s, so the reminder to save it is now off. Keep a copy away from this machine.\n", cfg.DataDir)
+	case errors.Is(err, keyring.ErrMissing):
+		fmt.Fprintln(terminal, "The key opens this backup. To turn off the reminder to save it, run this command on the server, with its --config.")
+	default:
+		fmt.Fprintf(terminal, "This check does not count as a test of your saved key: %v.\n", err)
+	}
+	return err == nil
+}
+
 // StoreFlags locate the store and the backups without a running server.
 type StoreFlags struct {
-	File string   `name:"config" short:"c" placeholder:"FILE" help:"Server configuration file, used to find the data directory and backups. Default: $$KITH_CONFIG."`
+	File string   `name:"config" short:"c" placeholder:"FILE" help:"Server configuration file, used to find the data directory, backups and key holders. Default: $$KITH_CONFIG."`
 	Set  []string `name:"set" sep:"none" placeholder:"KEY=VALUE" help:"Override a configuration setting. Can be repeated."`
 }
 
-// store is like storeDir, but an empty dir means the configured data directory.
-func (f StoreFlags) store(dir string) (string, error) {
-	if dir == "" {
-		cfg, err := config.Load(config.Flags{File: f.File, Set: f.Set}, os.Environ())
-		if err != nil {
-			return "", err
-		}
-		dir = cfg.DataDir
-	}
-	return storeDir(dir)
+func (f StoreFlags) load() (config.Config, error) {
+	return config.Load(config.Flags{File: f.File, Set: f.Set}, os.Environ())
 }
 
 // storeDir returns dir if it is a store, or the store inside dir if it is a data directory.
@@ -155,14 +178,14 @@ func storeDir(dir string) (string, error) {
 
 // verify checks the store of a stopped server. It calls found for each problem, numbered from 1, and most
 // limits how many problems the report includes. filesDir is optional; see objectsBeside.
-func verify(dir, filesDir string, terminal io.Writer, found func(p entity.Problem, n int) error, most int) (report verifyReport, err error) {
+func verify(store unlockedStore, filesDir string, terminal io.Writer, found func(p entity.Problem, n int) error, most int) (report verifyReport, err error) {
 	registry, err := server.Registry()
 	if err != nil {
 		return report, err
 	}
 	far := &progress{out: terminal}
 	defer far.clear()
-	report = verifyReport{Store: dir, Problems: []verifyProblem{}}
+	report = verifyReport{Store: store.Dir, Problems: []verifyProblem{}}
 	n := 0
 	var broken error
 	problem := func(p entity.Problem) {
@@ -180,7 +203,7 @@ func verify(dir, filesDir string, terminal io.Writer, found func(p entity.Proble
 		problem(entity.Problem{Text: text})
 	}
 	db, err := storage.Open(storage.Config{
-		Dir: dir, Logger: slog.New(slog.DiscardHandler),
+		Dir: store.Dir, Keys: store.Keys, Logger: slog.New(slog.DiscardHandler),
 		Salvage: func(_ string, err error) { damage(err.Error()) },
 	})
 	if err != nil {
@@ -194,9 +217,12 @@ func verify(dir, filesDir string, terminal io.Writer, found func(p entity.Proble
 	})
 	if err == nil && !report.Damaged {
 		var unread error
-		if report.FilesChecked, unread = verifyObjects(registry.WithSecret(db.Secret()), view, dir, filesDir, problem); unread != nil {
+		if report.FilesChecked, unread = verifyObjects(registry.WithSecret(db.Secret()), view, store.Dir, filesDir, problem); unread != nil {
 			problem(entity.Problem{Text: "cannot check uploaded files: " + unread.Error()})
 		}
+	}
+	if _, err := store.signingKeys(); err != nil {
+		problem(entity.Problem{Text: "cannot read the signing keys: " + err.Error()})
 	}
 	report.Counts.Problems = uint64(n)
 	report.OK = n == 0

@@ -13,6 +13,7 @@ import (
 
 	"kith/storage"
 	"kith/storage/keyfile"
+	"kith/storage/keyring"
 )
 
 // Names of the files and subdirectories in a data directory.
@@ -33,13 +34,14 @@ const (
 	TenantsFile   = "tenants.txt"   // one name per line
 	RehearsalFile = "rehearsal.txt" // marks a test copy
 
-	EncryptionKeyFile = "_encryption.key" // in Keys; the default key holder. No tenant can have this name.
+	EncryptionKeyFile = "_encryption.key"  // in Keys; the default key holder. No tenant can have this name.
+	KeyVerifiedFile   = "key-verified.txt" // identifies the root key that the operator has saved
 )
 
 // besideStore lists the entries allowed in a data directory that has no store.
 var besideStore = []string{
 	Keys, Fingerprints, Certificates, Backups, Files, Index, ErasedFile, FiguresFile, SocketFile, RestoredFile, PurgedFile,
-	TenantsFile, RehearsalFile, Store + storage.TempSuffix, "lost+found",
+	TenantsFile, RehearsalFile, KeyVerifiedFile, keyring.FileName, keyring.CopyName, Store + storage.TempSuffix, "lost+found",
 }
 
 // MayRestore returns an error unless dir is a safe restore destination. It may be absent, empty, or a data
@@ -76,6 +78,20 @@ func SameFolder(a, b string) bool {
 	one, errA := os.Stat(a)
 	other, errB := os.Stat(b)
 	return errA == nil && errB == nil && os.SameFile(one, other)
+}
+
+// Contains reports whether the existing file at path is below dir, after resolving symbolic links.
+func Contains(dir, path string) bool {
+	path, err := filepath.Abs(path)
+	if err == nil {
+		path, err = filepath.EvalSymlinks(path)
+	}
+	for ; err == nil && path != filepath.Dir(path); path = filepath.Dir(path) {
+		if SameFolder(dir, filepath.Dir(path)) {
+			return true
+		}
+	}
+	return false
 }
 
 // HasAnyFile reports whether dir or any of its subdirectories contains a file.

@@ -48,6 +48,9 @@ func (o Operator) Backup(name string) (location string, copied httpapi.BackupFil
 	return o.createBackup(ctx, name, all)
 }
 
+// KeyReminder implements httpapi.Admin.
+func (o Operator) KeyReminder() string { return o.Config.KeyReminder() }
+
 // parseBackupName validates a backup name, or a path in the backup directory, and returns the name.
 func (n *Node) parseBackupName(name string) (string, error) {
 	dir := filepath.Clean(name)
@@ -96,6 +99,9 @@ func (n *Node) createBackup(ctx context.Context, name string, existing []backup.
 	if copied.Lost > 0 {
 		n.Log.Error("backup is incomplete because uploaded files are missing or damaged; run kith files check --read", "files", copied.Lost)
 	}
+	if reminder := n.Config.KeyReminder(); reminder != "" {
+		n.Log.Warn("save the encryption key; the backup cannot be restored without it", "how", reminder)
+	}
 	n.applyRetention(ctx)
 	return location, copied, nil
 }
@@ -134,7 +140,7 @@ func (n *Node) writeBackup(ctx context.Context, b backup.Info) (location string,
 	if copied, err = n.copyAll(temp); err != nil {
 		return "", copied, err
 	}
-	if _, err := datadir.CopyFingerprints(n.Config.DataDir, temp); err != nil {
+	if err := n.backUpKeys(temp); err != nil {
 		return "", copied, err
 	}
 	b.Damaged, b.LostFiles, b.FilesInS3, b.TookMs = n.damage() != nil, copied.Lost, copied.InS3, time.Since(began).Milliseconds()
@@ -146,6 +152,19 @@ func (n *Node) writeBackup(ctx context.Context, b backup.Info) (location string,
 	}
 	location = filepath.Join(n.BackupDir, b.Name)
 	return location, copied, errors.Join(os.Rename(temp, location), keyfile.SyncFolder(n.BackupDir))
+}
+
+// backUpKeys adds the key fingerprints to a backup, and to an encrypted one also the keyring and the signing keys.
+// The keyring matches the checkpoint, because a rotation changes it only while holding backups.running.
+func (n *Node) backUpKeys(dir string) error {
+	if _, err := datadir.CopyFingerprints(n.Config.DataDir, dir); err != nil || n.Config.Keyring == nil {
+		return err
+	}
+	signing, err := n.Config.OwnKeyFiles()
+	if err != nil { // A backup that signs users out is better than none.
+		n.Log.Error("backup is missing signing keys; keep an older backup", "error", err)
+	}
+	return backup.WriteKeys(dir, n.Config.Keyring, signing)
 }
 
 // checkpointBytes estimates the disk space that a checkpoint needs. The path to must not exist.
@@ -233,7 +252,7 @@ func (n *Node) copyObjects(ctx context.Context, dir string) (done httpapi.Backup
 	if err != nil {
 		return done, err
 	}
-	db, err := storage.Open(storage.Config{Dir: dir, ReadOnly: true, CacheBytes: backupCacheBytes, MemTableBytes: backupCacheBytes, Logger: slog.New(slog.DiscardHandler)})
+	db, err := storage.Open(storage.Config{Dir: dir, Keys: n.DB.Keys(), ReadOnly: true, CacheBytes: backupCacheBytes, MemTableBytes: backupCacheBytes, Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		return done, err
 	}
