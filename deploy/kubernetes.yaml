@@ -17,6 +17,10 @@ data:
     [operator]
     metrics_token_file = "/run/kith/metrics"
 
+    # The key comes from the secret and stays in memory, so a volume or its snapshot is unreadable on its own.
+    [encryption.holders.main]
+    file = "/run/kith/encryption"
+
     [cluster]
     listen = ":8004"
     join = ["kith-0.kith-nodes:8004", "kith-1.kith-nodes:8004", "kith-2.kith-nodes:8004"]
@@ -90,7 +94,7 @@ spec:
         # Copy the secrets, because mounted secrets belong to root and Kith requires files that only its own user can read.
         - name: secrets
           image: &image kith:latest
-          command: [install, --mode=0600, /secret/cluster, /secret/metrics, /run/kith/]
+          command: [install, --mode=0600, /secret/cluster, /secret/encryption, /secret/metrics, /run/kith/]
           securityContext: &confined
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

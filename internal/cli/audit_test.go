@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"io"
 	"log/slog"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -15,7 +14,6 @@ import (
 	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/actors/trust"
-	"kith/gateway/auth"
 	"kith/gateway/httpapi"
 	"kith/internal/server/servertest"
 )
@@ -87,8 +85,6 @@ func TestAudit_RestoreReportsGap(t *testing.T) {
 
 	dir := filepath.Join(t.TempDir(), "data")
 	must(t, (&RestoreCmd{Src: filepath.Join(s.BackupDir, "old"), Dest: dir}).Execute(io.Discard, io.Discard))
-	must(t, os.MkdirAll(filepath.Join(dir, "keys"), 0o700))
-	must(t, os.WriteFile(auth.OwnKeyPath(dir, "demo"), servertest.ReadFile(t, auth.OwnKeyPath(s.Dir, "demo")), 0o600))
 	s = startServer(t, dir)
 	servertest.WantError(t, "a checkpoint from after the backup", s.verifyAudit(after), "entries 1 to 2 were lost in a restore")
 	must(t, s.verifyAudit(before))

@@ -57,4 +57,7 @@ func TestDeploy_ManifestSettingsAreValid(t *testing.T) {
 	if c := cfg.Cluster; len(c.Join) != 3 || c.Advertise != c.Join[1] {
 		t.Errorf("kith-1 is at %q, and the others look for it among %q", c.Advertise, c.Join)
 	}
+	if key := cfg.Encryption.Holders["main"].File; filepath.Dir(key) != "/run/kith" || !strings.Contains(string(text), "/secret/"+filepath.Base(key)+",") {
+		t.Errorf("the encryption key is %q, want a secret that is copied to the memory volume", key)
+	}
 }

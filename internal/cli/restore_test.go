@@ -78,7 +78,6 @@ func TestSalvage_CanUseOlderRows(t *testing.T) {
 			t.Errorf("the table %s; a salvage: %v, want a failure that names --older", name, err)
 		}
 		must(t, (&RestoreCmd{Src: s.Dir, Dest: to, Salvage: true, Older: true}).Execute(io.Discard, io.Discard))
-		must(t, os.RemoveAll(filepath.Join(to, datadir.Fingerprints))) // Accept new keys.
 		again := startServer(t, to)
 		again.SendText(t, "ann", id, "new")
 		if got := again.History(t, id); got[2] != "old" || got[3] != "new" {

@@ -34,7 +34,7 @@ func inconsistentDataDir(t *testing.T) string {
 	key = entity.Key(key).U32(1)
 	key = entity.Key(append(key, byte(pb.Kind_CONVERSATION))).U64(ref.ID)
 	log, strange := slices.Concat(key, entity.Key{1}.U64(1)), slices.Concat(key, []byte{0xEF, 0xFF})
-	db, err := storage.Open(storage.Config{Dir: filepath.Join(dir, datadir.Store), MustExist: true, Logger: slog.New(slog.DiscardHandler)})
+	db, err := storage.Open(storage.Config{Dir: filepath.Join(dir, datadir.Store), Keys: s.Config.Keyring, MustExist: true, Logger: slog.New(slog.DiscardHandler)})
 	must(t, err)
 	must(t, db.Commit([]entity.Write{{Key: log}, {Key: strange, Val: []byte{}}}))
 	must(t, db.Close())

@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"testing"
 )
@@ -188,7 +189,7 @@ func parts(t testing.TB, data string) []string {
 	must(t, err)
 	var names []string
 	for _, e := range entries {
-		if e.Name() != "keys" {
+		if !slices.Contains([]string{"keys", "keyring", "keyring.copy"}, e.Name()) {
 			names = append(names, e.Name())
 		}
 	}

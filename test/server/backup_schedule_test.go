@@ -12,6 +12,7 @@ import (
 
 	"kith/internal/backup"
 	"kith/internal/cli"
+	"kith/internal/datadir"
 	"kith/internal/server/servertest"
 	"kith/storage/objects/objectstest"
 )
@@ -118,7 +119,13 @@ func TestBackup_RestoresFromS3OnNewMachine(t *testing.T) {
 	var out bytes.Buffer
 	must(t, (&cli.BackupListCmd{StoreFlags: flags}).Execute(&out))
 	wantContains(t, "the list", out.String(), location)
-	must(t, (&cli.VerifyCmd{StoreFlags: flags, Dir: location}).Execute(&out, &out))
+	refused := cli.RestoreCmd{StoreFlags: flags, Src: location, Dest: filepath.Join(t.TempDir(), "data")}
+	servertest.WantError(t, "a restore without the key", refused.Execute(&out, &out), "no key was found")
+	if _, err := os.Stat(refused.Dest); err == nil {
+		t.Error("a refused restore created its destination")
+	}
+	saved := cli.UnlockFlags{KeyFiles: []string{filepath.Join(data, datadir.Keys, datadir.EncryptionKeyFile)}}
+	must(t, (&cli.VerifyCmd{StoreFlags: flags, UnlockFlags: saved, Dir: location}).Execute(&out, &out))
 	must(t, (&cli.RestoreCmd{StoreFlags: flags, Src: location, Dest: data}).Execute(&out, &out))
 	again := startServer(t, data) // Without the bucket, so the restore must have brought the erasure list.
 	if card := again.annAsSeenByBob(t); !strings.Contains(card, `"gone":true`) {

@@ -145,7 +145,7 @@ func TestBackup_FailureIsReportedUntilSuccess(t *testing.T) {
 	cut := filepath.Join(backups, "yesterday.unfinished")
 	must(t, os.Mkdir(cut, 0o700))
 	must(t, backup.Execute(io.Discard))
-	if _, err := os.Stat(cut); err == nil || len(s.Notices()) > 0 {
+	if _, err := os.Stat(cut); err == nil || len(s.problems()) > 0 {
 		t.Errorf("an interrupted backup is left: %t; the notices are %v", err == nil, s.Notices())
 	}
 }

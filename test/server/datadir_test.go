@@ -76,21 +76,17 @@ func TestDataDir_RefusesBackup(t *testing.T) {
 	}
 }
 
-func TestDataDir_RefusesRestoreWithoutKeys(t *testing.T) {
+func TestDataDir_UnencryptedBackupNeedsSigningKeys(t *testing.T) {
 	t.Parallel()
-	p := eraseAfterBackup(t)
-	for _, from := range []string{p.backup, p.Dir} {
-		data := t.TempDir()
-		key := auth.OwnKeyPath(data, "demo")
-		var said strings.Builder
-		must(t, (&cli.RestoreCmd{Src: from, Dest: data}).Execute(&said, &said))
-		if !strings.Contains(said.String(), key) {
-			t.Errorf("the restore of %s says %q, want the name of the missing key", from, said.String())
-		}
-		if _, err := tryStartServer(t, data); err == nil || !strings.Contains(err.Error(), key) {
-			t.Fatalf("the start after the restore of %s: %v, want a refusal that names the key", from, err)
-		}
-		must(t, os.CopyFS(filepath.Dir(key), os.DirFS(filepath.Join(p.Dir, "keys"))))
-		startServer(t, data).Close(t)
+	s, data := startServer(t, t.TempDir(), "encryption.enabled=false"), t.TempDir()
+	backup, _ := s.backUp(t, "plain")
+	key := auth.OwnKeyPath(data, "demo")
+	var said strings.Builder
+	must(t, (&cli.RestoreCmd{Src: backup, Dest: data}).Execute(&said, &said))
+	wantContains(t, "the restore", said.String(), key)
+	if _, err := tryStartServer(t, data); err == nil || !strings.Contains(err.Error(), key) {
+		t.Fatalf("the start after the restore: %v, want a refusal that names the key", err)
 	}
+	must(t, os.CopyFS(filepath.Dir(key), os.DirFS(filepath.Join(s.Dir, "keys"))))
+	startServer(t, data).Close(t)
 }

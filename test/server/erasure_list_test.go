@@ -40,17 +40,10 @@ func eraseAfterBackup(t *testing.T) erasureFixture {
 	return p
 }
 
-// acceptNewKeys lets a restored server start without the keys of the old one.
-func acceptNewKeys(t *testing.T, data string) {
-	t.Helper()
-	must(t, os.RemoveAll(filepath.Join(data, datadir.Fingerprints)))
-}
-
 // restoreAndWantErased restores a backup, and checks that a server does not show ann.
 func restoreAndWantErased(t *testing.T, from, to string, settings ...string) *testServer {
 	t.Helper()
 	must(t, restore(from, to))
-	acceptNewKeys(t, to)
 	s := startServer(t, to, settings...)
 	if card := s.annAsSeenByBob(t); !strings.Contains(card, `"gone":true`) {
 		t.Errorf("after the restore of %s bob sees %s", from, card)
@@ -81,7 +74,7 @@ func TestErasureList_FailedRestoreLeavesNoStore(t *testing.T) {
 	p := eraseAfterBackup(t)
 	must(t, os.WriteFile(p.list, []byte("junk\n"), 0o600))
 	for _, salvage := range []bool{false, true} {
-		data := t.TempDir()
+		data := p.newDataDirWithKeys(t)
 		err := (&cli.RestoreCmd{Src: p.backup, Dest: data, Salvage: salvage}).Execute(io.Discard, io.Discard)
 		if left, _ := storage.IsStore(filepath.Join(data, datadir.Store)); err == nil || left {
 			t.Errorf("salvage %t: the error is %v, and a store is left: %t", salvage, err, left)
@@ -116,7 +109,7 @@ func TestErasureList_DetectsAnyCorruption(t *testing.T) {
 	}
 	_, byHand, _ := bytes.Cut(whole, []byte("\n")) // As the error advises.
 	must(t, os.WriteFile(p.list, byHand, 0o600))
-	restoreAndWantErased(t, p.backup, t.TempDir())
+	restoreAndWantErased(t, p.backup, p.newDataDirWithKeys(t))
 }
 
 func TestErasureList_IsRewrittenIfLost(t *testing.T) {
@@ -124,10 +117,10 @@ func TestErasureList_IsRewrittenIfLost(t *testing.T) {
 	p := eraseAfterBackup(t)
 	must(t, os.Remove(p.list))
 	s := startServer(t, p.Dir, p.setting)
-	restoreAndWantErased(t, p.backup, t.TempDir())
+	restoreAndWantErased(t, p.backup, p.newDataDirWithKeys(t))
 	must(t, os.Remove(p.list))
 	must(t, (&cli.BackupCmd{AdminFlags: s.adminFlags(), Name: "after"}).Execute(io.Discard))
-	restoreAndWantErased(t, p.backup, t.TempDir())
+	restoreAndWantErased(t, p.backup, p.newDataDirWithKeys(t))
 }
 
 func TestErasureList_MovesToNewMachineUnchanged(t *testing.T) {
@@ -135,7 +128,7 @@ func TestErasureList_MovesToNewMachineUnchanged(t *testing.T) {
 	p := eraseAfterBackup(t)
 	for _, from := range []string{p.backup, p.Dir} {
 		backups := t.TempDir()
-		restoreAndWantErased(t, from, t.TempDir(), "backup.dir="+backups)
+		restoreAndWantErased(t, from, p.newDataDirWithKeys(t), "backup.dir="+backups)
 		if got, want := servertest.ReadFile(t, filepath.Join(backups, datadir.ErasedFile)), servertest.ReadFile(t, p.list); !bytes.Equal(got, want) {
 			t.Errorf("the new list is %q, want %q", got, want)
 		}
@@ -145,7 +138,8 @@ func TestErasureList_MovesToNewMachineUnchanged(t *testing.T) {
 func TestErasureList_UnwritableBackupDirAllowsStart(t *testing.T) {
 	t.Parallel()
 	backups, _ := unmountedDir(t)
-	restoreAndWantErased(t, eraseAfterBackup(t).backup, t.TempDir(), "backup.dir="+backups).awaitListNotice(t, true)
+	p := eraseAfterBackup(t)
+	restoreAndWantErased(t, p.backup, p.newDataDirWithKeys(t), "backup.dir="+backups).awaitListNotice(t, true)
 }
 
 func TestErasureList_IsFoundByAnyBackupPath(t *testing.T) {
@@ -153,9 +147,9 @@ func TestErasureList_IsFoundByAnyBackupPath(t *testing.T) {
 	p := eraseAfterBackup(t)
 	link := filepath.Join(t.TempDir(), "latest")
 	must(t, os.Symlink(p.backup, link))
-	restoreAndWantErased(t, link, t.TempDir())
+	restoreAndWantErased(t, link, p.newDataDirWithKeys(t))
 	t.Chdir(p.backup)
-	restoreAndWantErased(t, ".", t.TempDir())
+	restoreAndWantErased(t, ".", p.newDataDirWithKeys(t))
 }
 
 func TestErasureList_OfAnotherStoreErasesNobody(t *testing.T) {

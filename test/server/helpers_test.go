@@ -24,6 +24,7 @@ import (
 	"kith/gateway/httpapi"
 	"kith/internal/cli"
 	"kith/internal/config"
+	"kith/internal/monitor"
 	"kith/internal/server/servertest"
 )
 
@@ -105,7 +106,7 @@ func restore(from, to string) error {
 	return (&cli.RestoreCmd{Src: from, Dest: to}).Execute(io.Discard, io.Discard)
 }
 
-// newDataDirWithKeys returns a data directory to restore into. It has the server's keys and the
+// newDataDirWithKeys returns a data directory to restore into. It has the server's encryption key and the
 // usual leftovers, but no store.
 func (s *testServer) newDataDirWithKeys(t *testing.T) string {
 	t.Helper()
@@ -117,10 +118,13 @@ func (s *testServer) newDataDirWithKeys(t *testing.T) string {
 	must(t, err)
 	left.SetUnlinkOnClose(false) // As of a server that was killed.
 	must(t, left.Close())
-	key, err := os.ReadFile(auth.OwnKeyPath(s.Dir, "demo"))
-	must(t, err)
-	must(t, os.WriteFile(auth.OwnKeyPath(data, "demo"), key, 0o600))
+	must(t, os.WriteFile(filepath.Join(data, "keys", filepath.Base(s.Config.DefaultKeyFile())), servertest.ReadFile(t, s.Config.DefaultKeyFile()), 0o600))
 	return data
+}
+
+// problems returns the console's notices, except for the reminder that every new server shows.
+func (s *testServer) problems() []monitor.Notice {
+	return slices.DeleteFunc(s.Notices(), func(n monitor.Notice) bool { return n.Why == s.Config.KeyReminder() })
 }
 
 // runKey runs kith key, and returns what it prints.

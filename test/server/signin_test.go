@@ -61,7 +61,7 @@ func TestSignIn_ReportsMailFailure(t *testing.T) {
 	for _, to := range []string{"ann", "bob", "cat"} {
 		s.Post(t, "SignIn.SendCode", `{`+installation+`,"to":"`+to+`@example.org"}`).Want(t, 503, "")
 	}
-	if all := s.Notices(); len(all) != 1 || !strings.Contains(all[0].Why, "the email server") {
+	if all := s.problems(); len(all) != 1 || !strings.Contains(all[0].Why, "the email server") {
 		t.Errorf("the notices are %v, want one about the mail server", all)
 	}
 }

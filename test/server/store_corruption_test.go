@@ -119,7 +119,6 @@ func TestStore_CorruptBlockLosesOnlyItsRows(t *testing.T) {
 	if !strings.Contains(out.String(), `"lost":["`) {
 		t.Errorf("kith restore --salvage printed %s", out.String())
 	}
-	acceptNewKeys(t, to)
 	again := startServer(t, to)
 	if n := len(again.History(t, bad)); n < 60 || n > 101 {
 		t.Errorf("%d messages are left of 101", n)

@@ -78,11 +78,10 @@ func (f filledTenant) wantPurged(t *testing.T, nodes ...*testServer) {
 	}
 }
 
-// restoreWithKeys restores a backup into a new data directory that has all of the server's keys.
+// restoreWithKeys restores a backup into a new data directory that has the server's encryption key.
 func (s *testServer) restoreWithKeys(t *testing.T, backup string) (dir string) {
 	t.Helper()
-	dir = t.TempDir()
-	must(t, os.CopyFS(filepath.Join(dir, datadir.Keys), os.DirFS(filepath.Join(s.Dir, datadir.Keys))))
+	dir = s.newDataDirWithKeys(t)
 	must(t, restore(backup, dir))
 	return dir
 }
@@ -177,6 +176,7 @@ func TestTenantDeletion_SparesUnservedTenant(t *testing.T) {
 	dir := s.newDataDirWithKeys(t)
 	must(t, restore(backup, dir))
 	must(t, os.Remove(filepath.Join(dir, datadir.Fingerprints, "_master")))
+	must(t, os.Remove(filepath.Join(dir, datadir.Keys, "_master.key")))
 	s = startServer(t, dir)
 	s.runTenant(t, "set acme webhook.url= webhook.secret=")
 	if _, served := s.Host.Tenant("acme"); served {

@@ -2,7 +2,7 @@
 
 import { execFileSync, spawn } from 'node:child_process';
 import { createPrivateKey, sign } from 'node:crypto';
-import { cp, mkdtemp, readdir, readFile, rename, rm } from 'node:fs/promises';
+import { mkdtemp, readdir, readFile, rename, rm } from 'node:fs/promises';
 import { Agent, request } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -123,14 +123,15 @@ export class Server {
     Object.assign(this, { process, ended, internal });
   }
 
-  /** restoreBackup kills the server, and starts it again from a backup. It keeps the signing keys. */
+  /** restoreBackup kills the server, and starts it again from a backup. */
   async restoreBackup(backup) {
     const [data, old] = [join(this.dir, 'data'), join(this.dir, 'old')];
     this.process.kill('SIGKILL');
     await this.ended;
     await rename(data, old);
-    execFileSync(binary, ['restore', backup, data], { stdio: 'pipe' });
-    await cp(join(old, 'keys'), join(data, 'keys'), { recursive: true });
+    execFileSync(binary, ['restore', backup, data, `--key-file=${join(old, 'keys/_encryption.key')}`], {
+      stdio: 'pipe',
+    });
     await this.killAndRestart();
   }
 
