@@ -132,11 +132,8 @@ func (c *RestoreCmd) restore(src string, out, terminal io.Writer) error {
 	if err := storage.RemoveScratch(filepath.Join(c.Dest, datadir.Index)); err != nil {
 		return fmt.Errorf("delete the old search index: %w", err)
 	}
-	if err := plan.write(terminal); err != nil {
+	if err := c.restoreKeys(from.Dir, plan, terminal); err != nil {
 		return fmt.Errorf("restore the keys: %w", err)
-	}
-	if err := c.restoreFingerprints(from.Dir, terminal); err != nil {
-		return fmt.Errorf("restore key fingerprints: %w", err)
 	}
 	// Restore the files before the store, whose presence marks the restore as complete.
 	objects, err := c.restoreFiles(from.Dir, terminal)
@@ -217,7 +214,7 @@ Notify your users and review kith key list.`
 
 func (c *RestoreCmd) verify(from unlockedStore, terminal io.Writer) error {
 	if c.NoVerify || c.Salvage {
-		return requireMatchingKeyring(from.Location)
+		return requireAccess(from.Location)
 	}
 	report, err := verify(from, c.FilesFrom, terminal, func(entity.Problem, int) error { return nil }, 1)
 	if err != nil || report.OK {
@@ -231,13 +228,13 @@ func (c *RestoreCmd) verify(from unlockedStore, terminal io.Writer) error {
 		plural(report.Counts.Problems, "problem"), report.Problems[0].Entity, report.Problems[0].Text, c.Src, anyway)
 }
 
-// requireMatchingKeyring returns an error if the store needs a key that its keyring lacks. It ignores damage.
-func requireMatchingKeyring(store storage.Location) error {
+// requireAccess returns an error if the store is in use, or needs a key that its keyring lacks. It ignores damage.
+func requireAccess(store storage.Location) error {
 	db, err := storage.Open(storage.Config{Dir: store.Dir, Keys: store.Keys, Salvage: func(string, error) {}, Logger: slog.New(slog.DiscardHandler)})
 	switch {
 	case err == nil:
 		return db.Close()
-	case errors.Is(err, keyring.ErrUnknownKey):
+	case errors.Is(err, keyring.ErrUnknownKey), errors.Is(err, storage.ErrLocked):
 		return err
 	}
 	return nil
@@ -256,13 +253,19 @@ func (c *RestoreCmd) restoreErased(src string, terminal io.Writer) error {
 	return nil
 }
 
-// restoreFingerprints copies the key fingerprints, so that the restored server requires the original keys,
-// and warns about each missing key.
-func (c *RestoreCmd) restoreFingerprints(from string, terminal io.Writer) error {
+// restoreKeys copies the key fingerprints, so that the restored server requires the original signing keys. It
+// then writes the planned keys, and warns about each signing key that is still missing.
+func (c *RestoreCmd) restoreKeys(from string, plan *keyPlan, terminal io.Writer) error {
 	if _, err := os.Stat(filepath.Join(from, datadir.Fingerprints)); err != nil && filepath.Base(from) == datadir.Store {
 		from = filepath.Dir(filepath.Clean(from))
 	}
 	tenants, err := datadir.CopyFingerprints(from, c.Dest)
+	if err != nil {
+		return err
+	}
+	if err := plan.write(terminal); err != nil {
+		return err
+	}
 	for _, tenant := range tenants {
 		key := auth.OwnKeyPath(c.Dest, tenant)
 		if _, err := os.Stat(key); err != nil {
@@ -270,7 +273,7 @@ func (c *RestoreCmd) restoreFingerprints(from string, terminal io.Writer) error 
 				"delete %s to generate a new key, which signs everyone out.\n", key, filepath.Join(c.Dest, datadir.Fingerprints, tenant))
 		}
 	}
-	return err
+	return nil
 }
 
 // restoreFiles copies the uploaded files that belong to store.

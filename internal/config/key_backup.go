@@ -4,14 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"maps"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
-	"kith/gateway/auth"
 	"kith/internal/datadir"
 	"kith/storage/keyfile"
 	"kith/storage/keyring"
@@ -67,20 +65,15 @@ func (c Config) ConfirmKeySaved(ctx context.Context, holders keyring.Holders) er
 	return os.Chmod(path, 0o644) // The server's user must be able to read root's file, which is no secret.
 }
 
-// OwnKeyFiles returns the decrypted files of the server-generated signing keys, by tenant. It finds them by
-// their fingerprints, so it never returns a key holder's file. It skips missing keys, and returns the readable
-// keys along with any error.
+// OwnKeyFiles returns the decrypted files of the server-generated signing keys, by tenant. It returns the
+// readable keys along with any error.
 func (c Config) OwnKeyFiles() (map[string][]byte, error) {
-	tenants, failed := os.ReadDir(filepath.Join(c.DataDir, datadir.Fingerprints))
-	if errors.Is(failed, fs.ErrNotExist) {
-		return nil, nil
-	}
+	paths, failed := datadir.SigningKeys(c.DataDir)
 	files := map[string][]byte{}
-	for _, tenant := range tenants {
-		if text, err := c.Keyring.ReadSecret(auth.OwnKeyPath(c.DataDir, tenant.Name())); err == nil {
-			files[tenant.Name()] = text
-		} else if !errors.Is(err, fs.ErrNotExist) {
-			failed = errors.Join(failed, err)
+	for _, path := range paths {
+		text, err := c.Keyring.ReadSecret(path)
+		if failed = errors.Join(failed, err); err == nil {
+			files[strings.TrimSuffix(filepath.Base(path), ".key")] = text
 		}
 	}
 	return files, failed

@@ -19,7 +19,6 @@ import (
 	"time"
 
 	"kith/actors/host"
-	"kith/gateway/auth"
 	"kith/gateway/client"
 	"kith/gateway/httpapi"
 	"kith/internal/cli"
