@@ -47,7 +47,7 @@ var imports = map[string]string{
 	"storage/objects/objectstest": "storage/objects", // Only for tests: no package may import it.
 
 	"actors/adselect":              "", // Keep this empty: the choice of an ad must not depend on messages.
-	"actors/cluster":               "actors/entity actors/pb actors/host actors/cluster/raft storage storage/objects storage/keyfile",
+	"actors/cluster":               "actors/entity actors/pb actors/host actors/cluster/raft storage storage/objects storage/keyfile storage/keyring",
 	"actors/cluster/raft":          "actors/entity storage actors/mutant",
 	"actors/cluster/raft/rafttest": "actors/cluster/raft storage actors/mutant", // Only for tests: no package may import it.
 	"actors/conversation":          "actors/entity actors/pb actors/policy actors/mutant",
@@ -69,8 +69,8 @@ var imports = map[string]string{
 	"actors/trust":                 "actors/conversation actors/user actors/entity actors/pb actors/policy actors/mutant",
 	"actors/user":                  "actors/entity actors/pb actors/policy actors/mutant",
 
-	"gateway/auth":           "actors/entity actors/pb actors/phonenumber actors/policy storage/keyfile",
-	"gateway/certs":          "storage/keyfile",
+	"gateway/auth":           "actors/entity actors/pb actors/phonenumber actors/policy storage/keyfile storage/keyring",
+	"gateway/certs":          "storage/keyfile storage/keyring",
 	"gateway/client":         "actors/entity actors/pb gateway/wire",
 	"gateway/client/e2ee":    "actors/entity actors/pb gateway/client gateway/wire",
 	"gateway/client/phone":   "geo",

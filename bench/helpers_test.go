@@ -21,6 +21,7 @@ import (
 	"kith/gateway/wire"
 	"kith/loadtest/simclient"
 	"kith/storage"
+	"kith/storage/keyring"
 )
 
 const (
@@ -68,7 +69,7 @@ func registry(b testing.TB) *entity.Registry {
 }
 
 func openStore(b testing.TB) *storage.DB {
-	db, err := storage.Open(storage.Config{Dir: b.TempDir(), Fatal: func(err error) { panic(err) }, Logger: slog.New(slog.DiscardHandler)})
+	db, err := storage.Open(storage.Config{Dir: b.TempDir(), Keys: keyring.InMemory(), Fatal: func(err error) { panic(err) }, Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		b.Fatal(err)
 	}

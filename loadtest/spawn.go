@@ -10,12 +10,14 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
 
 	"kith/gateway/auth"
 	"kith/gateway/certs"
+	"kith/internal/config"
 )
 
 const (
@@ -153,13 +155,23 @@ func (c *Child) reach(where, data string) error {
 		return fmt.Errorf("parse the server's URL: %w", err)
 	}
 	c.Address = at.Host
-	c.Token, err = Tokens(data)
+	c.Token, err = Tokens(data, c.settings...)
 	return err
 }
 
 // Tokens returns a Server.Token function that signs with the bench tenant's key from a data directory.
-func Tokens(data string) (func(user string) (string, error), error) {
-	key, err := auth.ReadOwnKey(auth.OwnKeyPath(data, Tenant))
+// It finds the key holders in the environment and in settings, which have the form KEY=VALUE.
+func Tokens(data string, settings ...string) (func(user string) (string, error), error) {
+	settings = slices.DeleteFunc(slices.Clone(settings), func(s string) bool { return !strings.HasPrefix(s, "encryption.") })
+	environ := slices.DeleteFunc(os.Environ(), func(s string) bool { return strings.HasPrefix(s, config.EnvPrefix+"TENANTS__") })
+	cfg, err := config.Load(config.Flags{DataDir: data, Set: settings}, environ)
+	if err == nil {
+		err = cfg.Unlock(context.Background())
+	}
+	if err != nil {
+		return nil, err
+	}
+	key, err := auth.ReadOwnKey(cfg.Keyring, auth.OwnKeyPath(data, Tenant))
 	if err != nil {
 		return nil, err
 	}

@@ -20,5 +20,5 @@ var ownFormat = fmt.Sprintf("%d.%d", storage.FormatVersion, protocolVersion)
 // checkFormat rejects a data directory with a different storage format before anything in it is
 // overwritten. It also checks the Raft log, because a node that is still fetching a snapshot has no store.
 func (f Folders) checkFormat() error {
-	return cmp.Or(storage.CheckFormat(f.Store), storage.CheckFormat(f.own("log")))
+	return cmp.Or(storage.CheckFormat(f.Store), storage.CheckFormat(f.Log()))
 }

@@ -16,6 +16,7 @@ import (
 	"kith/actors/cluster/raft"
 	"kith/storage"
 	"kith/storage/keyfile"
+	"kith/storage/keyring"
 )
 
 // Folder is the subdirectory of the data directory that holds a member's identity, Raft log and snapshots
@@ -44,10 +45,19 @@ type identity struct {
 type Folders struct {
 	Data  string
 	Store string
+	// Keys encrypts the identity, the Raft log and snapshots, unless it is nil. Each node has its own.
+	Keys *keyring.Keyring
 	// Shared lists the files and directories, relative to Data, that are copied to a new member when it
 	// joins.
 	Shared []string
+	// SharedSecrets returns the paths of the secrets that a new member receives, and encrypts with its own
+	// keyring. They are in SecretDir, which is relative to Data.
+	SharedSecrets func(data string) ([]string, error)
+	SecretDir     string
 }
+
+// Log returns the directory of the Raft log.
+func (f Folders) Log() string { return f.own("log") }
 
 func (f Folders) own(name string) string { return filepath.Join(f.Data, Folder, name) }
 
@@ -59,15 +69,15 @@ func (f Folders) IsMember() bool {
 
 // readIdentity reads the identity file. It returns nil if the file does not exist.
 func (f Folders) readIdentity() (*identity, error) {
-	text, err := keyfile.ReadPrivate(f.own("member.json"))
+	text, err := f.Keys.ReadSecret(f.own("member.json"))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
-	if err != nil {
+	if err != nil && !errors.Is(err, keyring.ErrAltered) {
 		return nil, err
 	}
 	c := &identity{}
-	if json.Unmarshal(text, c) != nil || c.ID == 0 || (c.Cluster != 0 || c.Recovered) && len(c.Key) != ed25519.SeedSize {
+	if err != nil || json.Unmarshal(text, c) != nil || c.ID == 0 || (c.Cluster != 0 || c.Recovered) && len(c.Key) != ed25519.SeedSize {
 		return nil, unusableFolder(f.own("member.json") + " is corrupted")
 	}
 	return c, nil
@@ -78,7 +88,7 @@ func (f Folders) writeIdentity(c *identity) error {
 	if err := keyfile.MakeFolder(f.own("")); err != nil {
 		return err
 	}
-	return keyfile.Replace(f.own("member.json"), append(text, '\n'))
+	return f.Keys.ReplaceSecret(f.own("member.json"), append(text, '\n'))
 }
 
 // unusableFolder returns the error for a data directory that cannot safely rejoin its cluster.
@@ -93,14 +103,14 @@ const logCacheBytes, logMemTableBytes, logFiles = 4 << 20, 8 << 20, 100
 // openLog opens the member's Raft log. If c.Log is zero, it creates a new log and stores its incarnation
 // in c.Log.
 func (f Folders) openLog(c *identity, log *slog.Logger) (*storage.DB, *raft.Log, error) {
-	dir := f.own("log")
+	dir := f.Log()
 	if c.Log == 0 {
 		if err := os.RemoveAll(dir); err != nil {
 			return nil, nil, err
 		}
 	}
 	db, err := storage.Open(storage.Config{
-		Dir: dir, MustExist: c.Log != 0, ShortLived: true, CacheBytes: logCacheBytes, MemTableBytes: logMemTableBytes, MaxOpenFiles: logFiles, Logger: log,
+		Dir: dir, Keys: f.Keys, MustExist: c.Log != 0, ShortLived: true, CacheBytes: logCacheBytes, MemTableBytes: logMemTableBytes, MaxOpenFiles: logFiles, Logger: log,
 	})
 	if errors.Is(err, storage.ErrMissing) || errors.Is(err, storage.ErrDamaged) {
 		err = unusableFolder(fmt.Sprintf("the Raft log in %s is missing or corrupted", dir))

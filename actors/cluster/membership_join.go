@@ -147,17 +147,26 @@ func (g *group) handleJoin(r *http.Request, a joinRequest) (joinResponse, error)
 	if _, err := g.rpcs.admit(a); err != nil {
 		return joinResponse{}, err
 	}
-	given := joinResponse{Cluster: g.identity.Cluster, Key: g.identity.Key, Addrs: []string{g.transport.addr}, Files: map[string][]byte{}}
+	given := joinResponse{Cluster: g.identity.Cluster, Key: g.identity.Key, Addrs: []string{g.transport.addr}}
 	for _, p := range *g.peers.Load() {
 		if p.id != a.ID {
 			given.Addrs = append(given.Addrs, *p.addr.Load())
 		}
 	}
-	data, errs := os.DirFS(g.Folders.Data), []error{g.CatchUp()}
-	for _, shared := range g.Folders.Shared {
+	err := g.CatchUp()
+	if err == nil {
+		given.Files, err = g.Folders.readShared()
+	}
+	return given, err
+}
+
+// readShared returns the decrypted files for a new member, by path relative to the data directory.
+func (f Folders) readShared() (map[string][]byte, error) {
+	files, data, errs := map[string][]byte{}, os.DirFS(f.Data), []error{}
+	for _, shared := range f.Shared {
 		errs = append(errs, fs.WalkDir(data, shared, func(path string, e fs.DirEntry, err error) error {
 			if err == nil && !e.IsDir() {
-				given.Files[path], err = fs.ReadFile(data, path)
+				files[path], err = fs.ReadFile(data, path)
 			}
 			if errors.Is(err, fs.ErrNotExist) {
 				return nil
@@ -165,7 +174,29 @@ func (g *group) handleJoin(r *http.Request, a joinRequest) (joinResponse, error)
 			return err
 		}))
 	}
-	return given, errors.Join(errs...)
+	secrets, err := f.SharedSecrets(f.Data)
+	for _, path := range secrets {
+		text, err := f.Keys.ReadSecret(path)
+		files[filepath.Join(f.SecretDir, filepath.Base(path))], errs = text, append(errs, err)
+	}
+	return files, errors.Join(append(errs, err)...)
+}
+
+// writeShared stores the files from another node's readShared.
+func (f Folders) writeShared(files map[string][]byte) error {
+	for path, text := range files {
+		if !filepath.IsLocal(path) {
+			return fmt.Errorf("the cluster sent a file path outside the data directory: %s", path)
+		}
+		write := keyfile.Replace
+		if filepath.Dir(path) == f.SecretDir {
+			write = f.Keys.ReplaceSecret
+		}
+		if err := write(filepath.Join(f.Data, path), text); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // Prepare joins the configured cluster if the data directory is empty, and fetches a snapshot if the node
@@ -245,14 +276,8 @@ func join(ctx context.Context, s Settings, f Folders, c *identity, log *slog.Log
 	if given == nil {
 		return nil, os.RemoveAll(f.own(""))
 	}
-	for path, text := range given.Files {
-		if !filepath.IsLocal(path) {
-			return nil, fmt.Errorf("the cluster sent a file path outside the data directory: %s", path)
-		}
-		path = filepath.Join(f.Data, path)
-		if err := cmp.Or(keyfile.MakeFolder(filepath.Dir(path)), keyfile.Replace(path, text)); err != nil {
-			return nil, err
-		}
+	if err := f.writeShared(given.Files); err != nil {
+		return nil, err
 	}
 	db, _, err := f.openLog(c, log)
 	if err != nil {

@@ -11,6 +11,7 @@ import (
 
 	"kith/actors/cluster/raft"
 	"kith/storage"
+	"kith/storage/keyring"
 )
 
 // raftState is the status that a running node reports to a node that is about to recover the cluster.
@@ -55,6 +56,9 @@ func confirmAndApplyLog(ctx context.Context, s Settings, f Folders, db *storage.
 	}
 	plan, own := Recovery{Name: s.name()}, applied
 	logStore, entries, err := f.openLog(c, log)
+	if errors.Is(err, keyring.ErrUnknownKey) || errors.Is(err, storage.ErrKeyRequired) { // The log is intact, so it must not be discarded.
+		return err
+	}
 	if plan.HasLog = err == nil; plan.HasLog {
 		defer logStore.Close() //nolint:errcheck // The log is either unchanged or about to be deleted.
 		own = entries.Last()
@@ -138,5 +142,5 @@ func resetToStandalone(f Folders, db *storage.DB, old *identity) error {
 	if err := f.writeIdentity(&identity{ID: newID(), Key: old.Key, Listen: old.Listen, Recovered: true, Replaces: old.Cluster}); err != nil {
 		return err
 	}
-	return os.RemoveAll(f.own("log"))
+	return os.RemoveAll(f.Log())
 }

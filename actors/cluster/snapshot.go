@@ -70,7 +70,7 @@ func fetchSnapshot(ctx context.Context, f Folders, c *identity, log *slog.Logger
 	fetched, old, began := f.own("fetched"), f.own("old"), time.Now()
 	log.Info("fetching snapshot", "addresses", c.Fetch)
 	for try, said := 0, began; ; try++ {
-		err := fetchInto(ctx, l, c, c.Fetch[try%len(c.Fetch)], fetched)
+		err := fetchInto(ctx, l, c, c.Fetch[try%len(c.Fetch)], storage.Location{Dir: fetched, Keys: f.Keys})
 		if err == nil {
 			break
 		}
@@ -99,8 +99,8 @@ func fetchSnapshot(ctx context.Context, f Folders, c *identity, log *slog.Logger
 	return f.writeIdentity(c)
 }
 
-func fetchInto(ctx context.Context, l *transport, c *identity, addr, dir string) error {
-	if err := os.RemoveAll(dir); err != nil {
+func fetchInto(ctx context.Context, l *transport, c *identity, addr string, to storage.Location) error {
+	if err := os.RemoveAll(to.Dir); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithCancel(ctx)
@@ -111,7 +111,7 @@ func fetchInto(ctx context.Context, l *transport, c *identity, addr, dir string)
 	if err != nil {
 		return err
 	}
-	return errors.Join(storage.Receive(stallReader{resp.Body, stalled}, storage.Location{Dir: dir}, c.Cluster), resp.Body.Close())
+	return errors.Join(storage.Receive(stallReader{resp.Body, stalled}, to, c.Cluster), resp.Body.Close())
 }
 
 // stallReader resets a stall timer on each read.

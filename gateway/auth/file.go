@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 
 	"kith/storage/keyfile"
+	"kith/storage/keyring"
 )
 
 // privateType is the PEM type of a private key in PKCS #8.
@@ -21,15 +22,15 @@ func OwnKeyPath(data, tenant string) string {
 }
 
 // MakeOwnKey generates an Ed25519 private key and writes it atomically to path, readable only by the
-// owner. It does nothing if the file exists.
-func MakeOwnKey(path string) error {
+// owner, and encrypted unless keys is nil. It does nothing if the file exists.
+func MakeOwnKey(keys *keyring.Keyring, path string) error {
 	seed := make([]byte, ed25519.SeedSize)
 	_, _ = rand.Read(seed) // rand.Read never fails.
-	return MakeOwnKeyFrom(path, seed)
+	return MakeOwnKeyFrom(keys, path, seed)
 }
 
 // MakeOwnKeyFrom is like MakeOwnKey, but derives the key from a secret 32-byte seed.
-func MakeOwnKeyFrom(path string, seed []byte) error {
+func MakeOwnKeyFrom(keys *keyring.Keyring, path string, seed []byte) error {
 	if _, err := os.Lstat(path); err == nil {
 		return nil
 	}
@@ -37,7 +38,7 @@ func MakeOwnKeyFrom(path string, seed []byte) error {
 	if err != nil {
 		return fmt.Errorf("encode key: %w", err)
 	}
-	if err := keyfile.Make(path, pem.EncodeToMemory(&pem.Block{Type: privateType, Bytes: der})); err != nil {
+	if err := keys.MakeSecret(path, pem.EncodeToMemory(&pem.Block{Type: privateType, Bytes: der})); err != nil {
 		return fmt.Errorf("write key: %w", err)
 	}
 	return nil
@@ -45,8 +46,8 @@ func MakeOwnKeyFrom(path string, seed []byte) error {
 
 // ReadOwnKey reads a private key written by MakeOwnKey. It rejects a file that other users can read,
 // because they could forge tokens.
-func ReadOwnKey(path string) (ed25519.PrivateKey, error) {
-	text, err := keyfile.ReadPrivate(path)
+func ReadOwnKey(keys *keyring.Keyring, path string) (ed25519.PrivateKey, error) {
+	text, err := keys.ReadSecret(path)
 	if err != nil {
 		return nil, err
 	}

@@ -25,16 +25,16 @@ func TestOwnKey_CreatedOnceAndPrivate(t *testing.T) {
 	var all sync.WaitGroup
 	for range 4 { // Like a server and three commands that start at the same time.
 		all.Go(func() {
-			if err := MakeOwnKey(path); err != nil {
+			if err := MakeOwnKey(nil, path); err != nil {
 				t.Error(err)
 			}
 		})
 	}
 	all.Wait()
-	first, err := ReadOwnKey(path)
+	first, err := ReadOwnKey(nil, path)
 	must(t, err)
-	must(t, MakeOwnKey(path))
-	again, err := ReadOwnKey(path)
+	must(t, MakeOwnKey(nil, path))
+	again, err := ReadOwnKey(nil, path)
 	must(t, err)
 	if !first.Equal(again) {
 		t.Error("the second call made another key")
@@ -56,8 +56,8 @@ func TestOwnKey_IsRandom(t *testing.T) {
 	var keys []ed25519.PrivateKey
 	for _, tenant := range []string{"alpha", "beta"} {
 		path := OwnKeyPath(data, tenant)
-		must(t, MakeOwnKey(path))
-		key, err := ReadOwnKey(path)
+		must(t, MakeOwnKey(nil, path))
+		key, err := ReadOwnKey(nil, path)
 		must(t, err)
 		keys = append(keys, key)
 	}
@@ -68,7 +68,7 @@ func TestOwnKey_IsRandom(t *testing.T) {
 
 func TestKeyFile_RejectsReadableSecret(t *testing.T) {
 	path := OwnKeyPath(t.TempDir(), "demo")
-	must(t, MakeOwnKey(path))
+	must(t, MakeOwnKey(nil, path))
 	secret := filepath.Join(t.TempDir(), "secret")
 	must(t, os.WriteFile(secret, []byte(strings.Repeat("x", minSecretBytes)), 0o600))
 	if _, err := ReadSecretKey(secret); err != nil {
@@ -77,7 +77,7 @@ func TestKeyFile_RejectsReadableSecret(t *testing.T) {
 	for _, mode := range []os.FileMode{0o640, 0o604, 0o644, 0o660} {
 		must(t, os.Chmod(path, mode))
 		must(t, os.Chmod(secret, mode))
-		_, err := ReadOwnKey(path)
+		_, err := ReadOwnKey(nil, path)
 		wantError(t, "a private key", err, "other users have access to")
 		_, err = ReadSecretKey(secret)
 		wantError(t, "a secret", err, "other users have access to")
@@ -99,20 +99,20 @@ func TestKeyFile_RejectsInvalid(t *testing.T) {
 		return path
 	}
 	own := OwnKeyPath(dir, "demo")
-	must(t, MakeOwnKey(own))
+	must(t, MakeOwnKey(nil, own))
 	private, err := os.ReadFile(own)
 	must(t, err)
 	p384, err := ecdsa.GenerateKey(elliptic.P384(), rand.Reader)
 	must(t, err)
 	ed := publicPEM(t, OwnKey(ed25519.NewKeyFromSeed(make([]byte, 32))).material)
 
-	_, err = ReadOwnKey(filepath.Join(dir, "none"))
+	_, err = ReadOwnKey(nil, filepath.Join(dir, "none"))
 	wantError(t, "no file", err, "no such file")
-	_, err = ReadOwnKey(dir)
+	_, err = ReadOwnKey(nil, dir)
 	wantError(t, "a folder", err, "not a file")
-	_, err = ReadOwnKey(put("rubbish", "rubbish"))
+	_, err = ReadOwnKey(nil, put("rubbish", "rubbish"))
 	wantError(t, "no PEM", err, "no PEM block")
-	_, err = ReadOwnKey(put("large", strings.Repeat("x", keyfile.MaxBytes+1)))
+	_, err = ReadOwnKey(nil, put("large", strings.Repeat("x", keyfile.MaxBytes+1)))
 	wantError(t, "a large file", err, "larger than")
 	_, err = ReadSecretKey(put("short", "secret\n"))
 	wantError(t, "a short secret", err, "at least 32 bytes, got 6")

@@ -20,6 +20,7 @@ import (
 	"go.uber.org/zap/zapcore"
 
 	"kith/storage/keyfile"
+	"kith/storage/keyring"
 )
 
 // acmeManager obtains and renews the certificates of one Config with certmagic. A reload replaces it.
@@ -46,7 +47,7 @@ func newACMEManager(c Config, deps Deps) (*acmeManager, error) {
 		RenewCheckInterval: deps.RenewCheckInterval, Logger: logger,
 	})
 	m.magic = certmagic.New(m.cache, certmagic.Config{
-		Storage: &certmagic.FileStorage{Path: deps.Dir}, OnEvent: m.onEvent, Logger: logger,
+		Storage: sealedStorage{&certmagic.FileStorage{Path: deps.Dir}, deps.Keys}, OnEvent: m.onEvent, Logger: logger,
 		OCSP: certmagic.OCSPConfig{DisableStapling: true}, // Stapling would block startup on an OCSP responder.
 	})
 	// certmagic opens its own listener for challenges, unless it finds this address in use.
@@ -78,7 +79,9 @@ func (m *acmeManager) load(domain string) *tls.Certificate {
 	if err == nil {
 		return &cert.Certificate
 	}
-	if !errors.Is(err, fs.ErrNotExist) {
+	if errors.Is(err, keyring.ErrUnknownKey) || errors.Is(err, keyring.ErrMissing) {
+		m.log.Error("cannot decrypt stored certificate; to order a new one, delete the certificates directory", "domain", domain, "error", err)
+	} else if !errors.Is(err, fs.ErrNotExist) {
 		err = errors.Join(err, m.magic.Storage.Delete(ctx, certmagic.StorageKeys.SiteCert(m.magic.Issuers[0].IssuerKey(), domain)))
 		m.log.Error("cannot read stored certificate; ordering a new one", "domain", domain, "error", err)
 	}

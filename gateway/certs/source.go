@@ -14,12 +14,16 @@ import (
 	"github.com/caddyserver/certmagic"
 	"github.com/mholt/acmez/v3"
 	"github.com/prometheus/client_golang/prometheus"
+
+	"kith/storage/keyring"
 )
 
 // Deps contains the dependencies of a Source. Only Dir is required.
 type Deps struct {
 	// Dir is the directory that stores ACME certificates.
 	Dir string
+	// Keys encrypts the files in Dir, unless it is nil.
+	Keys *keyring.Keyring
 	// Addr is the host:port of the TLS listener that answers ACME challenges. Default: ":443".
 	Addr string
 	// RenewCheckInterval is how often certificates are checked for renewal. Default: 10 minutes.

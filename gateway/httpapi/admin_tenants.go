@@ -74,7 +74,7 @@ type TenantCredentials struct {
 
 // A TokenRequest is the body of POST /admin/token.
 type TokenRequest struct {
-	Tenant  string `json:"tenant"` // a stored tenant
+	Tenant  string `json:"tenant"`
 	User    string `json:"user"`
 	Device  string `json:"device"`
 	Seconds int64  `json:"seconds"` // the token's lifetime

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"syscall"
 
 	"github.com/alecthomas/kong"
 	"github.com/willabides/kongplete"
@@ -65,6 +66,7 @@ const (
 // Main runs the command line with the built-in features plus more. On error, it exits the process with a
 // nonzero status.
 func Main(more ...entity.Feature) {
+	disableCoreDumps()
 	server.Features = slices.Concat(feature.All, more)
 	var c commandLine
 	parser := kong.Must(&c,
@@ -88,4 +90,12 @@ func Main(more ...entity.Feature) {
 		fmt.Fprintln(os.Stderr, "kith:", err)
 		os.Exit(ExitCode(err))
 	}
+}
+
+// disableCoreDumps keeps a crash from writing keys and messages to disk. Linux ignores the size limit if dumps
+// are piped to a program, so the filter excludes all memory as well. PR_SET_DUMPABLE would also lock out
+// profilers and monitoring tools.
+func disableCoreDumps() {
+	_ = syscall.Setrlimit(syscall.RLIMIT_CORE, &syscall.Rlimit{})  // Lowering a limit is always allowed.
+	_ = os.WriteFile("/proc/self/coredump_filter", []byte("0"), 0) // Some sandboxes lack this file.
 }

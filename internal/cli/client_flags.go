@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"kith/gateway/client"
-	"kith/gateway/httpapi"
 	"kith/gateway/wire"
 	"kith/internal/config"
 	"kith/loadtest/exit"
@@ -55,7 +54,7 @@ func (f *ClientFlags) token() (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if socket, err := cfg.OperatorSocket(); f.Addr == "" && (err != nil || httpapi.CheckSocket(socket) != nil) { // Another process could be listening on the server's port.
+	if _, running := runningSocket(cfg); f.Addr == "" && !running { // Another process could be listening on the server's port.
 		return "", fmt.Errorf("no server is running with data directory %s; start one, or pass --addr", cfg.DataDir)
 	}
 	if f.Addr == "" {
@@ -64,14 +63,14 @@ func (f *ClientFlags) token() (string, error) {
 		}
 	}
 	cmd := TokenCmd{Tenant: f.Tenant, User: f.As, Device: f.Device, TTL: callTTL}
-	token, err := cmd.issue(cfg, time.Now())
+	signed, err := newSigner(cfg).sign(&cmd, time.Now())
 	if err != nil {
 		return "", err
 	}
-	if err := cmd.audit(cfg); err != nil && !errors.Is(err, errNotAudited) { // With --addr, the server can be remote.
+	if err := cmd.audit(cfg, signed); err != nil && !errors.Is(err, errNotAudited) { // With --addr, the server can be remote.
 		return "", err
 	}
-	return token, nil
+	return signed.Token, nil
 }
 
 // address returns the server's URL. Without --addr, it uses the configured listener for scheme, which is

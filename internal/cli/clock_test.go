@@ -3,16 +3,13 @@ package cli
 import (
 	"bytes"
 	"encoding/json"
-	"log/slog"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
 	"kith/actors/entity"
 	"kith/gateway/httpapi"
-	"kith/internal/datadir"
-	"kith/storage"
+	"kith/internal/server/servertest"
 )
 
 // The machine's clock has gone on by a year since the last commit, and its count of the
@@ -21,8 +18,7 @@ func TestClock_AcceptWorksWithoutRestart(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	startServer(t, dir).Close(t)
-	db, err := storage.Open(storage.Config{Dir: filepath.Join(dir, datadir.Store), MustExist: true, Logger: slog.New(slog.DiscardHandler)})
-	must(t, err)
+	db := servertest.OpenStore(t, dir)
 	view := db.Snapshot()
 	revision, last, err := entity.ReadRevision(view)
 	must(t, err)

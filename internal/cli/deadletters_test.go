@@ -3,15 +3,12 @@ package cli
 import (
 	"bytes"
 	"encoding/binary"
-	"log/slog"
-	"path/filepath"
 	"strings"
 	"testing"
 
 	"kith/actors/entity"
 	"kith/actors/pb"
-	"kith/internal/datadir"
-	"kith/storage"
+	"kith/internal/server/servertest"
 )
 
 func TestDeadLetters_ListAndReplay(t *testing.T) {
@@ -30,8 +27,7 @@ func TestDeadLetters_ListAndReplay(t *testing.T) {
 	}
 	val, err := row.MarshalVT()
 	must(t, err)
-	db, err := storage.Open(storage.Config{Dir: filepath.Join(dir, datadir.Store), MustExist: true, Logger: slog.New(slog.DiscardHandler)})
-	must(t, err)
+	db := servertest.OpenStore(t, dir)
 	must(t, db.Commit([]entity.Write{{Key: key.U64(1), Val: val}}))
 	must(t, db.Close())
 

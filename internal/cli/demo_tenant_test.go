@@ -51,7 +51,7 @@ func TestSignInLink_IsPrintedOnlyOnTerminal(t *testing.T) {
 func TestSignInLink_UsesWebClientURL(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	must(t, auth.MakeOwnKey(auth.OwnKeyPath(dir, "demo")))
+	must(t, auth.MakeOwnKey(nil, auth.OwnKeyPath(dir, "demo")))
 	for want, set := range map[string][]string{
 		"http://127.0.0.1:8001/#token=":    {"--set", "listen.http=0.0.0.0:8001", "--set", "listen.insecure=true"},
 		"https://chat.example.com/#token=": {"--set", "listen.ws=:443", "--set", "tls.domains=chat.example.com"},

@@ -126,6 +126,7 @@ func (d *devCluster) grow(ctx context.Context, pace float64) (*demo.Town, error)
 			}
 		}
 	}
+	tokens := newSigner(d.cfg)
 	return demo.Open(ctx, demo.Config{
 		URL: "ws" + strings.TrimPrefix(d.url, "http") + "/connection/websocket", HTTP: d.url, Pace: pace,
 		CallAdmin: func(path string, body any) error {
@@ -136,7 +137,7 @@ func (d *devCluster) grow(ctx context.Context, pace float64) (*demo.Town, error)
 			return add.Execute(io.Discard)
 		},
 		Token: func(user string) (string, error) {
-			return (&TokenCmd{User: user, Device: "town", TTL: "24h"}).issue(d.cfg, time.Now())
+			return tokens.issue(&TokenCmd{User: user, Device: "town", TTL: "24h"}, time.Now())
 		},
 	})
 }

@@ -51,7 +51,7 @@ func (c *FeedCmd) Run() error {
 	if err != nil {
 		return err
 	}
-	f := &logReplay{cmd: c, cfg: cfg, out: os.Stdout, present: map[string]*client.Client{}, people: map[string]bool{}, run: fmt.Sprint(time.Now().UnixNano())}
+	f := &logReplay{cmd: c, tokens: newSigner(cfg), out: os.Stdout, present: map[string]*client.Client{}, people: map[string]bool{}, run: fmt.Sprint(time.Now().UnixNano())}
 	defer f.disconnect()
 	if err := f.create(); err != nil {
 		return errors.Join(err, file.Close())
@@ -81,10 +81,10 @@ var errLimitReached = errors.New("enough")
 
 // logReplay is one replay of an IRC log into a group.
 type logReplay struct {
-	cmd *FeedCmd
-	cfg config.Config
-	out io.Writer
-	run string // makes request IDs unique across runs
+	cmd    *FeedCmd
+	tokens signer
+	out    io.Writer
+	run    string // makes request IDs unique across runs
 
 	owner   *client.Client
 	group   uint64
@@ -112,7 +112,7 @@ func (r *logReplay) create() (err error) {
 
 func (r *logReplay) dial(user string) (*client.Client, error) {
 	token := TokenCmd{Tenant: r.cmd.Tenant, User: user, Device: "feed", TTL: "1h"}
-	signed, err := token.issue(r.cfg, time.Now())
+	signed, err := r.tokens.issue(&token, time.Now())
 	if err != nil {
 		return nil, err
 	}

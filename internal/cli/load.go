@@ -585,9 +585,10 @@ func (c *loadFlags) running() (*loadtest.Server, error) {
 	if internal != "" {
 		s.Internal = "http://" + internal
 	}
+	tokens := newSigner(cfg)
 	s.Token = func(user string) (string, error) {
 		token := TokenCmd{Tenant: c.Tenant, User: user, Device: "load", TTL: "1h"}
-		return token.issue(cfg, time.Now())
+		return tokens.issue(&token, time.Now())
 	}
 	return s, nil
 }

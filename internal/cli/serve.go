@@ -42,6 +42,9 @@ func (c *ServeCmd) Run() error {
 	}
 	server.TuneMemory(os.Getenv, os.DirFS("/"))
 	log := server.NewLog(cfg.Log)
+	if stopped, err := awaitKeyring(&cfg, log); stopped || err != nil {
+		return err
+	}
 	for {
 		switch err := c.serve(cfg, log); {
 		case cluster.IsRemoved(err):
@@ -51,6 +54,16 @@ func (c *ServeCmd) Run() error {
 		}
 		log.Warn("node is too far behind to catch up from the log; restarting with a copy of a peer's store")
 	}
+}
+
+// awaitKeyring waits until the keyring is unlocked, or until a signal stops the server.
+func awaitKeyring(cfg *config.Config, log *slog.Logger) (stopped bool, err error) {
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	defer stop()
+	if err = server.AwaitKeyring(ctx, cfg, log); ctx.Err() != nil {
+		return true, nil
+	}
+	return false, err
 }
 
 func (c *ServeCmd) load() (config.Config, error) {

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"encoding/base64"
 	"encoding/json"
 	"errors"
@@ -9,12 +10,14 @@ import (
 	"io/fs"
 	"os"
 	"strings"
+	"sync"
 	"time"
 
 	"kith/actors/entity"
 	"kith/gateway/auth"
 	"kith/gateway/httpapi"
 	"kith/internal/config"
+	"kith/storage/keyring"
 )
 
 // TokenCmd issues a user token signed with the server-generated key. It works only for tenants without
@@ -37,7 +40,7 @@ func (TokenCmd) Help() string {
 	return "Examples:\n\n  curl -H \"Authorization: Bearer $(kith token ann)\" …\n  kith token ann --link\n\n" +
 		"Prints only the token, so you can use it in scripts. The token is signed with <data-dir>/keys/<tenant>.key, " +
 		"which the server creates on first start. If the tenant has configured keys, sign tokens with your own key instead. " +
-		"For a tenant from kith tenant create, the running server signs the token. The audit log records each " +
+		"For a tenant from kith tenant create, or if the key holders are unavailable, the running server signs the token. The audit log records each " +
 		"token that is issued while the server runs."
 }
 
@@ -50,14 +53,14 @@ func (c *TokenCmd) Execute(out io.Writer, environ []string, now time.Time) error
 	if err != nil {
 		return err
 	}
-	signed, err := c.sign(cfg, now)
+	signed, err := newSigner(cfg).sign(c, now)
 	if err != nil {
 		return err
 	}
 	if c.Link && !cfg.Web {
 		return errors.New("the web client is turned off in the configuration (web = false)")
 	}
-	if err := c.audit(cfg); errors.Is(err, errNotAudited) {
+	if err := c.audit(cfg, signed); errors.Is(err, errNotAudited) {
 		fmt.Fprintln(os.Stderr, "warning:", err)
 	} else if err != nil {
 		return err
@@ -76,46 +79,100 @@ func (c *TokenCmd) Execute(out io.Writer, environ []string, now time.Time) error
 
 var errNotAudited = errors.New("no server is running with this data directory, so the audit log does not record the token")
 
-// audit records a token that sign created without the server.
-func (c *TokenCmd) audit(cfg config.Config) error {
-	tenant, unknown := cfg.TenantNamed(c.Tenant)
-	if unknown != nil {
-		return nil // The server records a stored tenant's token when it signs it.
+// audit records a token, unless the server did so when it signed the token.
+func (c *TokenCmd) audit(cfg config.Config, signed signedToken) error {
+	if signed.byServer {
+		return nil
 	}
-	socket, err := cfg.OperatorSocket()
-	if err != nil || httpapi.CheckSocket(socket) != nil {
+	socket, running := runningSocket(cfg)
+	if !running {
 		return errNotAudited
 	}
-	if err := callSocket(socket, "/admin/audit/token", httpapi.TokenRequest{Tenant: tenant, User: c.User}, new(any)); err != nil {
+	if err := callSocket(socket, "/admin/audit/token", httpapi.TokenRequest{Tenant: signed.Tenant, User: c.User}, new(any)); err != nil {
 		return fmt.Errorf("record the token in the audit log: %w", err)
 	}
 	return nil
 }
 
-// issue returns a signed token.
+// runningSocket returns the path of the operator socket, and whether a server listens on it.
+func runningSocket(cfg config.Config) (socket string, running bool) {
+	socket, err := cfg.OperatorSocket()
+	return socket, err == nil && httpapi.CheckSocket(socket) == nil
+}
+
+// signerUnlockTimeout limits the wait for key holders if a running server can sign instead.
+const signerUnlockTimeout = 3 * time.Second
+
+// A signer issues tokens. It asks the key holders at most once, and is safe for concurrent use.
+type signer struct {
+	cfg    config.Config
+	unlock func() (*keyring.Keyring, error)
+}
+
+func newSigner(cfg config.Config) signer {
+	return signer{cfg, sync.OnceValues(func() (*keyring.Keyring, error) {
+		if cfg.Keyring != nil {
+			return cfg.Keyring, nil
+		}
+		ctx, cancel := context.WithCancel(context.Background())
+		defer cancel()
+		if _, running := runningSocket(cfg); running {
+			defer time.AfterFunc(signerUnlockTimeout, cancel).Stop()
+		}
+		err := cfg.Unlock(ctx)
+		return cfg.Keyring, err
+	})}
+}
+
+// A signedToken is like httpapi.Token, and records who signed it.
+type signedToken struct {
+	Token string `json:"token"`
+	auth.Claims
+	byServer bool
+}
+
+// issue returns a signed token. To issue many, share a signer.
 func (c *TokenCmd) issue(cfg config.Config, now time.Time) (string, error) {
-	signed, err := c.sign(cfg, now)
+	return newSigner(cfg).issue(c, now)
+}
+
+func (s signer) issue(c *TokenCmd, now time.Time) (string, error) {
+	signed, err := s.sign(c, now)
 	return signed.Token, err
 }
 
-// sign returns a token and its claims. Only the running server can sign for a stored tenant.
-func (c *TokenCmd) sign(cfg config.Config, now time.Time) (signed httpapi.Token, err error) {
+// sign uses the tenant's key file. It asks the running server for a stored tenant, or if it cannot decrypt the file.
+func (s signer) sign(c *TokenCmd, now time.Time) (signed signedToken, err error) {
 	ttl, ok := config.ParseDuration(c.TTL)
 	if !ok || ttl < time.Second {
 		return signed, fmt.Errorf("--ttl is %q; it must be a duration of at least 1s, such as 30m, 24h or 7d", c.TTL)
 	}
-	if _, unknown := cfg.TenantNamed(c.Tenant); unknown != nil && c.Tenant != "" {
-		socket, err := cfg.OperatorSocket()
-		if err != nil || httpapi.CheckSocket(socket) != nil {
-			return signed, fmt.Errorf("%w; for a stored tenant, a server must be running with data directory %s", unknown, cfg.DataDir)
-		}
-		req := httpapi.TokenRequest{Tenant: c.Tenant, User: c.User, Device: c.Device, Seconds: int64(ttl.Seconds())}
-		err = callSocket(socket, "/admin/token", req, &signed)
+	req := httpapi.TokenRequest{Tenant: c.Tenant, User: c.User, Device: c.Device, Seconds: int64(ttl.Seconds())}
+	if _, unknown := s.cfg.TenantNamed(c.Tenant); unknown != nil && c.Tenant != "" {
+		return s.askServer(req, fmt.Errorf("%w; for a stored tenant", unknown))
+	}
+	if signed.Claims, err = c.claims(s.cfg, now, ttl); err != nil {
 		return signed, err
 	}
-	if signed.Claims, err = c.claims(cfg, now, ttl); err == nil {
-		signed.Token, err = signToken(cfg, signed.Claims)
+	keys, err := s.unlock()
+	if err == nil {
+		signed.Token, err = signToken(s.cfg.DataDir, keys, signed.Claims)
+		if !errors.Is(err, keyring.ErrUnknownKey) { // Otherwise, the server has rotated the data key since the unlock.
+			return signed, err
+		}
 	}
+	req.Tenant = signed.Tenant
+	return s.askServer(req, fmt.Errorf("%w; to sign without the keyring", err))
+}
+
+// askServer lets the running server sign. reason begins the error if no server is running.
+func (s signer) askServer(req httpapi.TokenRequest, reason error) (signedToken, error) {
+	signed := signedToken{byServer: true}
+	socket, running := runningSocket(s.cfg)
+	if !running {
+		return signed, fmt.Errorf("%w, a server must be running with data directory %s", reason, s.cfg.DataDir)
+	}
+	err := callSocket(socket, "/admin/token", req, &signed)
 	return signed, err
 }
 
@@ -152,9 +209,9 @@ func subject(token string) (string, error) {
 }
 
 // signToken signs claims with the tenant's key from the data directory.
-func signToken(cfg config.Config, claims auth.Claims) (string, error) {
-	path := auth.OwnKeyPath(cfg.DataDir, claims.Tenant)
-	private, err := auth.ReadOwnKey(path)
+func signToken(dataDir string, keys *keyring.Keyring, claims auth.Claims) (string, error) {
+	path := auth.OwnKeyPath(dataDir, claims.Tenant)
+	private, err := auth.ReadOwnKey(keys, path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return "", fmt.Errorf("no key for tenant %s at %s; start the server with this data directory to create it", claims.Tenant, path)
 	}

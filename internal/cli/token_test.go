@@ -95,7 +95,7 @@ func TestToken_RejectsInvalidArguments(t *testing.T) {
 	path, _, now := twoTenants(t)
 	foreign := servertest.ConfigFile(t, "data_dir = \""+t.TempDir()+"\"\n[tenants.demo]\nkeys.eddsa = \"demo.pub\"")
 	shared := filepath.Join(t.TempDir(), "data")
-	must(t, auth.MakeOwnKey(auth.OwnKeyPath(shared, "demo")))
+	must(t, auth.MakeOwnKey(nil, auth.OwnKeyPath(shared, "demo")))
 	must(t, os.Chmod(auth.OwnKeyPath(shared, "demo"), 0o644))
 	for _, c := range []struct{ args, want string }{
 		{"", "expected \"<user>\""},

@@ -61,12 +61,12 @@ func (c Config) OwnKey(tenant string) (ed25519.PrivateKey, error) {
 	want, err := keyfile.Read(noted)
 	first := errors.Is(err, fs.ErrNotExist)
 	if first {
-		err = auth.MakeOwnKey(path)
+		err = auth.MakeOwnKey(c.Keyring, path)
 	}
 	if err != nil {
 		return nil, err
 	}
-	key, err := auth.ReadOwnKey(path)
+	key, err := auth.ReadOwnKey(c.Keyring, path)
 	switch {
 	case err == nil && first:
 		return key, keyfile.Make(noted, []byte(datadir.Fingerprint(key)))

@@ -2,6 +2,7 @@ package config
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -22,18 +23,32 @@ func (c Config) OpenStore(log *slog.Logger) (*storage.DB, error) {
 	if is, _ := storage.IsStore(c.DataDir); is { // Open reports an unreadable directory.
 		return nil, fmt.Errorf("%s is a backup or a store, not a data directory; use kith restore to create a data directory from it", c.DataDir)
 	}
+	if err := c.UnlockOrCreate(context.Background()); err != nil {
+		return nil, err
+	}
 	_, unused := os.Stat(filepath.Join(c.DataDir, datadir.ErasedFile))
 	db, err := storage.Open(storage.Config{
-		Dir: filepath.Join(c.DataDir, datadir.Store), MustExist: unused == nil, CacheBytes: c.Storage.CacheBytes,
+		Dir: filepath.Join(c.DataDir, datadir.Store), Keys: c.Keyring, MustExist: unused == nil, CacheBytes: c.Storage.CacheBytes,
 		MemTableBytes: c.Storage.MemTableBytes, MinFreeBytes: uint64(c.Storage.MinFreeBytes), Logger: log,
 	})
 	if errors.Is(err, storage.ErrMissing) {
 		err = fmt.Errorf("%w: it was removed, or a restore was interrupted; put it back, run kith restore, or use an empty data directory", err)
 	}
-	if err == nil { // The store's lock guarantees that no other server is using the temporary files.
-		keyfile.RemoveTempFiles(c.DataDir)
+	if err != nil {
+		return nil, err
 	}
-	return db, err
+	// The store's lock guarantees that no other server is writing temporary files or the keyring.
+	keyfile.RemoveTempFiles(c.DataDir)
+	if c.Keyring == nil {
+		return db, nil
+	}
+	if c.Keyring.IsOutdated() {
+		return nil, errors.Join(errors.New("another process changed the keyring after it was unlocked; try again"), db.Close())
+	}
+	if err := c.Keyring.Repair(); err != nil { // A full disk must not prevent startup.
+		log.Warn("only one copy of the keyring is valid, and repairing the other failed", "error", err)
+	}
+	return db, nil
 }
 
 // rehearseIfMarked isolates a rehearsal from the production server by resetting the backup, socket and
@@ -52,7 +67,8 @@ func (c *Config) rehearseIfMarked() {
 // ClusterFolders returns the directories that a cluster node uses.
 func (c Config) ClusterFolders() cluster.Folders {
 	return cluster.Folders{
-		Data: c.DataDir, Store: filepath.Join(c.DataDir, datadir.Store), Shared: []string{datadir.Keys, datadir.Fingerprints, datadir.RestoredFile},
+		Data: c.DataDir, Store: filepath.Join(c.DataDir, datadir.Store), Keys: c.Keyring,
+		Shared: []string{datadir.Fingerprints, datadir.RestoredFile}, SecretDir: datadir.Keys, SharedSecrets: datadir.SigningKeys,
 	}
 }
 

@@ -29,6 +29,9 @@ import (
 // is too far behind. Call it before New. It waits for other nodes until ctx is done.
 func Prepare(ctx context.Context, cfg config.Config, log *slog.Logger) error {
 	keepFilesPrivate()
+	if err := cfg.UnlockOrCreate(ctx); err != nil {
+		return err
+	}
 	return cluster.Prepare(ctx, cfg.ClusterSettings(), cfg.ClusterFolders(), log)
 }
 
@@ -98,7 +101,7 @@ func (n *Node) deriveKeys() (err error) {
 
 func (n *Node) deriveOwnKey(name string) error {
 	if seed := n.Host.SharedKey("key of tenant " + name); seed != nil && !n.Config.HasHadOwnKey(name) {
-		return auth.MakeOwnKeyFrom(auth.OwnKeyPath(n.Config.DataDir, name), seed)
+		return auth.MakeOwnKeyFrom(n.Config.Keyring, auth.OwnKeyPath(n.Config.DataDir, name), seed)
 	}
 	return nil
 }
@@ -254,6 +257,9 @@ func Recover(cfg config.Config, log *slog.Logger, agree func(cluster.Recovery) e
 	keepFilesPrivate()
 	if is, _ := storage.IsStore(cfg.ClusterFolders().Store); !is { // OpenStore would create an empty store.
 		return fmt.Errorf("%s has no store; specify the surviving node's data directory", cfg.DataDir)
+	}
+	if err := cfg.Unlock(context.Background()); err != nil {
+		return err
 	}
 	db, err := cfg.OpenStore(log)
 	if err != nil {

@@ -29,7 +29,8 @@ func (n *Node) certificateService() service {
 	return service{
 		Open: func() (err error) {
 			n.certs, err = certs.New(n.Config.TLS, certs.Deps{
-				Dir: filepath.Join(n.Config.DataDir, datadir.Certificates), Addr: n.Config.Listen.WS, Now: n.Host.Now, Log: n.Log, Metrics: n.Metrics,
+				Dir: filepath.Join(n.Config.DataDir, datadir.Certificates), Keys: n.Config.Keyring,
+				Addr: n.Config.Listen.WS, Now: n.Host.Now, Log: n.Log, Metrics: n.Metrics,
 			})
 			if err != nil {
 				return fmt.Errorf("load certificates: %w", err)

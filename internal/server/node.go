@@ -148,6 +148,9 @@ type Node struct {
 // system clock is trusted even if it is far from the last commit.
 func New(cfg config.Config, log *slog.Logger, clockRight bool) (*Node, error) {
 	keepFilesPrivate()
+	if err := cfg.UnlockOrCreate(context.Background()); err != nil {
+		return nil, err
+	}
 	log, logged := withRecentLog(log)
 	n := &Node{
 		Config: cfg, Log: log, recentLog: logged, Metrics: prometheus.NewRegistry(), briefMetrics: prometheus.NewRegistry(),

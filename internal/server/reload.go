@@ -85,6 +85,7 @@ func (n *Node) Reload() {
 		}
 		cfg = n.latest
 	}
+	cfg.Keyring = n.Config.Keyring
 	later := settingsNeedingRestart(n.Config, cfg)
 	n.latest = n.keepTenants(cfg)
 	n.shown.Store(new(n.latest))

@@ -79,6 +79,7 @@ func (n *Node) listServices(clockRight bool) []service {
 		{Run: n.cleanUpDeletedTenants},
 		{Open: func() error { return n.openHost(clockRight) }, Stop: n.stopHost, StopAt: stopHost},
 		{Open: n.openConfiguredTenants, Reload: n.reloadTenants},
+		{Open: n.sealSecrets},
 		{Open: n.openSignIn, Mount: func(h *httpapi.Server) error { return n.SignIn.Mount(h) }},
 		{Mount: n.mountPublicPages},
 		{Mount: (&calendars.Service{ClientURL: n.clientURL}).Mount},

@@ -227,12 +227,17 @@ func (o Operator) deleteTenant(operator string, req httpapi.TenantRequest) (http
 
 // Token implements httpapi.Admin.
 func (o Operator) Token(operator string, req httpapi.TokenRequest) (token httpapi.Token, err error) {
-	if _, err := o.tenantRow(req.Tenant); err != nil { // This also waits for changes made on other nodes.
-		return token, err
+	if _, configured := o.Config.Tenants[req.Tenant]; !configured {
+		if _, err := o.tenantRow(req.Tenant); err != nil { // This also waits for changes made on other nodes.
+			return token, err
+		}
 	}
 	t, err := o.tenantNamed(req.Tenant)
 	if err != nil {
 		return token, err
+	}
+	if settingsOf(t).key == nil {
+		return token, errInvalidOperatorArgument.With("keys are configured for the tenant; sign its tokens with your own key instead")
 	}
 	if most := entity.TokenMaxTTL.Of(t.Policy); req.Seconds > int64(most.Seconds()) {
 		return token, errInvalidOperatorArgument.With("the tenant's tokens last at most " + config.DurationText(most) + " (token_max_ttl in its policy)")

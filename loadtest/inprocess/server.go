@@ -23,6 +23,7 @@ import (
 	"kith/gateway/session"
 	"kith/loadtest"
 	"kith/storage"
+	"kith/storage/keyring"
 )
 
 const (
@@ -96,7 +97,7 @@ func startServer(p loadtest.Plan, adjust func(*host.Config) error) (*server, err
 		return nil, fmt.Errorf("create the server's data directory: %w", err)
 	}
 	log := slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelError}))
-	store := storage.Config{Dir: filepath.Join(s.dir, "store"), CacheBytes: p.CacheBytes, Logger: log}
+	store := storage.Config{Dir: filepath.Join(s.dir, "store"), Keys: keyring.InMemory(), CacheBytes: p.CacheBytes, Logger: log}
 	if p.InMemory {
 		store.FS = vfs.NewMem()
 	}

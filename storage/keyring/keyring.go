@@ -147,6 +147,12 @@ func (k *Keyring) Repair() error {
 	return k.update(func(*state) {})
 }
 
+// IsOutdated reports whether another process has changed the stored keyring since it was opened.
+func (k *Keyring) IsOutdated() bool {
+	stored, err := readNewest(k.dir)
+	return k.dir != "" && err == nil && stored.Generation > k.state.Load().generation
+}
+
 // SaveTo durably writes the keyring to another directory, where the same holders can open it.
 func (k *Keyring) SaveTo(dir string) error { return writeFiles(dir, k.state.Load().encode()) }
 

@@ -69,6 +69,13 @@ func (k *Keyring) ReadSecret(path string) ([]byte, error) {
 	return text, nil
 }
 
+// IsSealed reports whether path is a readable secret file that is encrypted.
+func IsSealed(path string) bool {
+	text, _ := keyfile.Read(path) // ReadSecret reports the error.
+	block, _ := pem.Decode(text)
+	return block != nil && block.Type == secretPEMType
+}
+
 // MakeSecret is like keyfile.Make, but encrypts the file unless k is nil.
 func (k *Keyring) MakeSecret(path string, text []byte) error {
 	return k.writeSecret(keyfile.Make, path, text)

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"log/slog"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -22,7 +21,6 @@ import (
 	"kith/internal/datadir"
 	"kith/internal/server"
 	"kith/internal/server/servertest"
-	"kith/storage"
 )
 
 func (s *testServer) clusterStatus() string {
@@ -249,8 +247,7 @@ func TestClusterJoin_BySecretSharesNewTenant(t *testing.T) {
 // setContract writes into a stopped node what all nodes of its cluster know.
 func (s *testServer) setContract(t *testing.T, contract int) {
 	t.Helper()
-	db, err := storage.Open(storage.Config{Dir: filepath.Join(s.Dir, datadir.Store), MustExist: true, Logger: slog.New(slog.DiscardHandler)})
-	must(t, err)
+	db := servertest.OpenStore(t, s.Dir)
 	roster, err := entity.ReadClusterRow(db, "roster")
 	must(t, err)
 	roster = regexp.MustCompile(`"contract":\d+`).ReplaceAll(roster, fmt.Appendf(nil, `"contract":%d`, contract))

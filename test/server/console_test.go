@@ -8,12 +8,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"log/slog"
 	"maps"
 	"net/http"
 	"net/http/cookiejar"
 	"net/http/httptest"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -24,12 +22,10 @@ import (
 	"kith/gateway/httpapi"
 	"kith/internal/cli"
 	"kith/internal/config"
-	"kith/internal/datadir"
 	"kith/internal/outbound"
 	"kith/internal/server"
 	"kith/internal/server/servertest"
 	"kith/internal/service/console"
-	"kith/storage"
 )
 
 // consoleClient sends requests as the console does in a browser, with a session from kith console.
@@ -256,8 +252,7 @@ func startWithAccounts(t testing.TB, people int) *testServer {
 		rows[i] = entity.Write{Key: append(binary.BigEndian.AppendUint64(key, ref.ID), byte(table)), Val: val}
 	}
 	slices.SortFunc(rows, func(a, b entity.Write) int { return bytes.Compare(a.Key, b.Key) })
-	db, err := storage.Open(storage.Config{Dir: filepath.Join(s.Dir, datadir.Store), Logger: slog.New(slog.DiscardHandler)})
-	must(t, err)
+	db := servertest.OpenStore(t, s.Dir)
 	rows = append(rows, entity.RevisionRow(1, entity.CommitMeta{At: s.Host.Now()}))
 	for some := range slices.Chunk(rows, 50_000) {
 		must(t, db.Commit(some))

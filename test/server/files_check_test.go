@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/binary"
 	"fmt"
-	"log/slog"
 	"os"
 	"path/filepath"
 	"strings"
@@ -17,7 +16,7 @@ import (
 	"kith/internal/datadir"
 	"kith/internal/monitor"
 	"kith/internal/server"
-	"kith/storage"
+	"kith/internal/server/servertest"
 )
 
 func TestFilesCheck_FindsMissingTruncatedAndOrphanObjects(t *testing.T) {
@@ -91,8 +90,7 @@ const ownFileTable, blobIndexTable = 0x120, 0x125
 // commitTo changes the rows of a stopped server.
 func commitTo(t testing.TB, dir string, change func(commit func(...entity.Write))) {
 	t.Helper()
-	db, err := storage.Open(storage.Config{Dir: filepath.Join(dir, datadir.Store), MustExist: true, Logger: slog.New(slog.DiscardHandler)})
-	must(t, err)
+	db := servertest.OpenStore(t, dir)
 	change(func(writes ...entity.Write) { must(t, db.Commit(writes)) })
 	must(t, db.Close())
 }

@@ -17,7 +17,7 @@ import (
 
 // Token returns a token that is valid for a day after issuedAt.
 func (s *Server) Token(tenant, user, device string, issuedAt time.Time) (string, error) {
-	key, err := auth.ReadOwnKey(auth.OwnKeyPath(s.Dir, tenant))
+	key, err := auth.ReadOwnKey(s.Config.Keyring, auth.OwnKeyPath(s.Dir, tenant))
 	if err != nil {
 		return "", err
 	}
