@@ -44,8 +44,21 @@ type viewEpoch struct{ views atomic.Int64 }
 // On a nearly full disk, Purge uses smaller chunks. It returns ErrFull if the live rows of one chunk do
 // not fit.
 //
-// Purge must not be called concurrently with itself or with Close.
-func (d *DB) Purge(ctx context.Context) error {
+// Calls of Purge and Reencrypt run one at a time. They must not run concurrently with Close.
+func (d *DB) Purge(ctx context.Context) error { return d.runExclusive(ctx, d.purge) }
+
+// runExclusive calls rewrite once no other Purge or Reencrypt is running.
+func (d *DB) runExclusive(ctx context.Context, rewrite func(context.Context) error) error {
+	select {
+	case d.rewriting <- struct{}{}:
+		defer func() { <-d.rewriting }()
+		return rewrite(ctx)
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+func (d *DB) purge(ctx context.Context) error {
 	switch {
 	case d.cfg.ReadOnly:
 		return ErrReadOnly
@@ -126,17 +139,24 @@ func (d *DB) flushed(ctx context.Context) error {
 	}
 }
 
-// touchStale rewrites one key in each SSTable that contains tombstones or old row versions. Otherwise
-// Pebble could skip the SSTable, because no higher level overlaps it.
-func (d *DB) touchStale(ctx context.Context) (err error) {
+// touchStale rewrites one row in each SSTable that contains tombstones or old row versions, or that uses
+// an old data key. Otherwise Pebble could skip the SSTable, because no higher level overlaps it.
+func (d *DB) touchStale(ctx context.Context) error {
+	oldKey, err := d.filesWithOldKey()
+	if err != nil {
+		return err
+	}
 	levels, err := d.db.SSTables(pebble.WithProperties())
 	for _, t := range slices.Concat(levels...) {
-		if p := t.Properties; ctx.Err() == nil && p.NumDeletions+p.NumRangeDeletions+p.SnapshotPinnedKeys > 0 {
+		p := t.Properties
+		if stale := p.NumDeletions+p.NumRangeDeletions+p.SnapshotPinnedKeys > 0 || oldKey[tableName(t)]; stale && ctx.Err() == nil {
 			err = errors.Join(err, d.touch(t.Smallest.UserKey))
 		}
 	}
 	return err
 }
+
+func tableName(t pebble.SSTableInfo) string { return t.BackingSSTNum.String() + ".sst" }
 
 // touch rewrites a key with its current value, or writes a tombstone if the key does not exist.
 func (d *DB) touch(key []byte) error {
@@ -223,7 +243,7 @@ func (d *DB) obsoleteFiles(names []string) ([]string, error) {
 		unneeded[name] = isLog(name) || isManifest(name) || isTable(name)
 	}
 	for _, t := range slices.Concat(levels...) {
-		delete(unneeded, t.BackingSSTNum.String()+".sst")
+		delete(unneeded, tableName(t))
 	}
 	return slices.DeleteFunc(names, func(name string) bool { return !unneeded[name] }), errors.Join(listErr, err)
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"kith/actors/entity"
+	"kith/storage/keyring"
 )
 
 // Scratch is a store for derived data that can be rebuilt. If it cannot be opened, it is discarded instead
@@ -23,7 +24,8 @@ type Scratch struct {
 	mu sync.RWMutex // guards db; views and purges hold it for reading
 	db *DB
 
-	purging  sync.Mutex // guards endPurge
+	purging  sync.Mutex      // guards the fields below; taken before mu
+	purges   context.Context // canceled by the next Discard; nil until a purge needs it
 	endPurge context.CancelFunc
 }
 
@@ -135,6 +137,7 @@ func (s *Scratch) Discard() error {
 	s.purging.Lock()
 	defer s.purging.Unlock()
 	s.endPurge()
+	s.purges = nil
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	empty := true
@@ -153,17 +156,42 @@ func (s *Scratch) Discard() error {
 
 // Purge is like DB.Purge, but returns nil early if Discard is called.
 func (s *Scratch) Purge(ctx context.Context) error {
+	_, err := s.runUntilDiscard(ctx, (*DB).Purge)
+	return err
+}
+
+// Reencrypt is like DB.Reencrypt. It starts again after a Discard, which keeps the files of an empty store.
+func (s *Scratch) Reencrypt(ctx context.Context) error {
+	for {
+		if interrupted, err := s.runUntilDiscard(ctx, (*DB).Reencrypt); !interrupted || err != nil {
+			return err
+		}
+	}
+}
+
+// runUntilDiscard calls rewrite with a context that Discard cancels.
+func (s *Scratch) runUntilDiscard(ctx context.Context, rewrite func(*DB, context.Context) error) (interrupted bool, err error) {
 	own, cancel := context.WithCancel(ctx)
 	defer cancel()
 	s.purging.Lock()
-	s.endPurge = cancel
+	if s.purges == nil {
+		s.purges, s.endPurge = context.WithCancel(context.Background())
+	}
+	defer context.AfterFunc(s.purges, cancel)()
 	s.mu.RLock()
 	s.purging.Unlock()
 	defer s.mu.RUnlock()
-	if err := s.db.Purge(own); own.Err() == nil {
-		return err
+	if err := rewrite(s.db, own); own.Err() == nil {
+		return false, err
 	}
-	return ctx.Err()
+	return true, ctx.Err()
+}
+
+// BytesByKey is like DB.BytesByKey.
+func (s *Scratch) BytesByKey() (map[keyring.ID]int64, error) {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return s.db.BytesByKey()
 }
 
 // Close closes the underlying store. See DB.Close.

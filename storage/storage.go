@@ -58,6 +58,8 @@ type DB struct {
 	pacer   *compactionPacer
 	purging atomic.Bool // Purge is running
 
+	rewriting chan struct{} // a lock, held by Purge and Reencrypt; a channel so that waiting can be canceled
+
 	serving atomic.Bool           // Open has succeeded; from now on a fault calls Config.Fatal
 	fault   atomic.Pointer[error] // the first fault; nothing is committed after it
 	faulted chan struct{}         // closed on the first fault
@@ -83,7 +85,7 @@ func Open(cfg Config) (*DB, error) {
 	cfg.setDefaults()
 	d := &DB{
 		cfg: cfg, log: cfg.Logger, metrics: newMetrics(), pacer: newPacer(), opened: time.Now(),
-		faulted: make(chan struct{}), stop: make(chan struct{}),
+		faulted: make(chan struct{}), stop: make(chan struct{}), rewriting: make(chan struct{}, 1),
 	}
 	dir, err := openDir(&d.cfg)
 	if err != nil {
