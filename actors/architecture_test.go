@@ -49,7 +49,7 @@ var imports = map[string]string{
 	"actors/adselect":              "", // Keep this empty: the choice of an ad must not depend on messages.
 	"actors/cluster":               "actors/entity actors/pb actors/host actors/cluster/raft storage storage/objects storage/keyfile",
 	"actors/cluster/raft":          "actors/entity storage actors/mutant",
-	"actors/cluster/raft/rafttest": "actors/cluster/raft storage actors/mutant", // Only for tests: no package may import it.
+	"actors/cluster/raft/rafttest": "actors/cluster/raft storage storage/cryptfs storage/keyring actors/mutant", // Only for tests: no package may import it.
 	"actors/conversation":          "actors/entity actors/pb actors/policy actors/mutant",
 	"actors/entity":                "actors/pb actors/policy actors/mutant",
 	"actors/entity/entitytest":     "actors/entity actors/pb", // Only for tests: no package may import it.
@@ -63,7 +63,7 @@ var imports = map[string]string{
 	"actors/pb":                    "",
 	"actors/phonenumber":           "",
 	"actors/policy":                "actors/pb",
-	"actors/sim":                   "actors/entity actors/tenancy actors/host actors/pb actors/policy storage actors/mutant",
+	"actors/sim":                   "actors/entity actors/tenancy actors/host actors/pb actors/policy storage storage/keyring actors/mutant",
 	"actors/tenancy":               "actors/entity actors/policy",
 	"actors/text":                  "actors/entity",
 	"actors/trust":                 "actors/conversation actors/user actors/entity actors/pb actors/policy actors/mutant",

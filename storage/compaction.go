@@ -69,8 +69,13 @@ func (c compactionFile) Write(b []byte) (int, error) {
 		return 0, err
 	}
 	n, err := c.File.Write(b)
+	return n, markFull(err)
+}
+
+// markFull wraps err in ErrFull if it was caused by a full disk.
+func markFull(err error) error {
 	if errors.Is(err, syscall.ENOSPC) {
-		err = fmt.Errorf("%w: %w", ErrFull, err)
+		return fmt.Errorf("%w: %w", ErrFull, err)
 	}
-	return n, err
+	return err
 }

@@ -105,7 +105,7 @@ func copyFiles(from, to Location, progress func(CopyProgress)) (done CopyProgres
 		}
 		n, err := copyFile(from, to, f.Name())
 		if err != nil {
-			return done, err
+			return done, markDamagedHeader(f.Name(), err)
 		}
 		done.Files++
 		done.Bytes += n

@@ -15,7 +15,7 @@ import (
 
 // onDisk is the configuration of a small store on the machine's disk.
 func onDisk(dir string) Config {
-	return Config{Dir: dir, CacheBytes: 1 << 20, MemTableBytes: 256 << 10}
+	return Config{Dir: dir, Keys: testKeys, CacheBytes: 1 << 20, MemTableBytes: 256 << 10}
 }
 
 func TestReadOnly_ChangesNothing(t *testing.T) {
@@ -113,17 +113,17 @@ func TestCopy_HasSameRowsAndNewIncarnation(t *testing.T) {
 	from, to := filepath.Join(t.TempDir(), "db"), filepath.Join(t.TempDir(), "deep", "copy")
 	d := mustOpen(t, onDisk(from))
 	mustCommit(t, d, row("a", "1"))
-	if _, err := Copy(from, to, nil); !errors.Is(err, ErrInUse) {
+	if _, err := Copy(encryptedAt(from), encryptedAt(to), nil); !errors.Is(err, ErrInUse) {
 		t.Errorf("a store that is served was copied: %v, want ErrInUse", err)
 	}
 	born := d.Incarnation()
 	mustClose(t, d)
 	calls := 0
-	done, err := Copy(from, to, func(CopyProgress) { calls++ })
+	done, err := Copy(encryptedAt(from), encryptedAt(to), func(CopyProgress) { calls++ })
 	if err != nil || done.Files == 0 || done.Bytes == 0 || calls != done.Files {
 		t.Fatalf("copied %+v with %d calls: %v", done, calls, err)
 	}
-	if _, err := Copy(from, to, nil); err == nil || !strings.Contains(err.Error(), "is not empty") {
+	if _, err := Copy(encryptedAt(from), encryptedAt(to), nil); err == nil || !strings.Contains(err.Error(), "is not empty") {
 		t.Errorf("a second copy into the same directory: %v", err)
 	}
 	copied := mustOpen(t, onDisk(to))
@@ -143,7 +143,7 @@ func TestCopy_HasSameRowsAndNewIncarnation(t *testing.T) {
 func TestCopy_InterruptedDoesNotOpen(t *testing.T) {
 	from, to := filepath.Join(t.TempDir(), "db"), filepath.Join(t.TempDir(), "copy")
 	mustClose(t, mustOpen(t, onDisk(from)))
-	if _, err := Copy(from, to, nil); err != nil {
+	if _, err := Copy(encryptedAt(from), encryptedAt(to), nil); err != nil {
 		t.Fatal(err)
 	}
 	if is, err := IsStore(to); !is || err != nil {

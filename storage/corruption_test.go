@@ -140,9 +140,9 @@ func TestCorruption_DetectedInOptionsFile(t *testing.T) {
 			t.Fatal(err)
 		}
 		at := slices.IndexFunc(names, func(name string) bool { return strings.HasPrefix(name, "OPTIONS-") })
-		b := read(t, disk, "db/"+names[at])
+		b := read(t, decrypted(disk), "db/"+names[at])
 		b[bytes.Index(b, []byte(part))+len(part)] ^= 1
-		write(t, disk, "db/"+names[at], b)
+		write(t, decrypted(disk), "db/"+names[at], b)
 		if _, err := Open(small(disk)); !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), names[at]) {
 			t.Errorf("with another %s Open = %v, want ErrDamaged and the file's name", part, err)
 		}

@@ -15,6 +15,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/atomicfs"
 	"github.com/cockroachdb/pebble/v2/wal"
+
+	"kith/storage/cryptfs"
 )
 
 // checkFiles returns ErrDamaged if a manifest or WAL file does not match the length and checksum in the
@@ -102,7 +104,7 @@ func checkLog(log wal.LogicalLog, mark []byte) error {
 	if err == nil {
 		err = checkAfterBadRecord(f, path, end, header, mark)
 	}
-	return errors.Join(err, f.Close())
+	return errors.Join(markDamagedHeader(path, err), f.Close())
 }
 
 // Pebble's record format is LevelDB's with two newer headers. A log consists of blocks
@@ -202,7 +204,7 @@ func wholeRecords(f vfs.File, name string) (vfs.File, error) {
 		return nil, errors.Join(err, f.Close())
 	}
 	end, _, err := endOfRecords(f, uint32(number))
-	if err != nil {
+	if err != nil && !errors.Is(err, cryptfs.ErrDamagedHeader) { // Without its header, a WAL has no valid record.
 		return nil, errors.Join(err, f.Close())
 	}
 	return truncatedFile{f, io.NewSectionReader(f, 0, end)}, nil

@@ -20,6 +20,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
 	"kith/actors/entity"
+	"kith/storage/cryptfs"
 )
 
 // sector is the size that every disk writes completely or not at all. Many disks write
@@ -29,11 +30,14 @@ const sector = 512
 // checkStore checks a store as Open does before it opens Pebble.
 func checkStore(t *testing.T, fs vfs.FS) error {
 	t.Helper()
-	id, err := readIdentity(fs, "db/"+identityFile)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return checkFiles(fs, "db", id, nil)
+	return checkFiles(decrypted(fs), "db", identityOf(t, fs), nil)
+}
+
+func identityOf(t *testing.T, fs vfs.FS) identity {
+	t.Helper()
+	id, err := readIdentity(decrypted(fs), "db/"+identityFile)
+	must(t, err)
+	return id
 }
 
 // newestLog returns the path and the number of the newest log in fs.
@@ -163,14 +167,14 @@ func TestWAL_DetectsBadRecordInMiddle(t *testing.T) {
 	whole := mem.CrashClone(vfs.CrashCloneCfg{})
 	mustClose(t, d)
 	path, log := newestLog(t, whole)
-	b := read(t, whole, path)
+	b := read(t, decrypted(whole), path)
 	places := chunksOf(t, b, log)
 	for _, at := range places[:len(places)-1] {
 		for _, in := range []int{0, 3, 6, 7, 10, 11, 18, 19, 40, 200} {
 			for bit := at % 3; bit < 8; bit += rounds(5, 1) {
 				bad := bytes.Clone(b)
 				bad[at+in] ^= 1 << bit
-				write(t, whole, path, bad)
+				write(t, decrypted(whole), path, bad)
 				if err := checkStore(t, whole); !errors.Is(err, ErrDamaged) {
 					t.Errorf("bit %d of byte %d of the chunk at %d flipped: %v, want ErrDamaged", bit, in, at, err)
 				}
@@ -226,8 +230,8 @@ func TestWAL_NewLogHasNoOldBytes(t *testing.T) {
 		}
 		path = newest
 		logs++
-		chunksOf(t, read(t, disk, path), log) // fails if there is anything else in the log
-		if err := d.db.Flush(); err != nil {  // gives Pebble old logs that it could reuse
+		chunksOf(t, read(t, decrypted(disk), path), log) // fails if there is anything else in the log
+		if err := d.db.Flush(); err != nil {             // gives Pebble old logs that it could reuse
 			t.Fatal(err)
 		}
 	}
@@ -261,15 +265,18 @@ func TestWAL_RefusesLostTail(t *testing.T) {
 	boundary := len(read(t, mem, path))
 	mustCommit(t, d, numbered(groups-1)...)
 	log := read(t, mem, path)
-	record := fmt.Appendf(nil, "%s %d ", mem.PathBase(path), len(log))
-	for end := time.Now().Add(time.Minute); !bytes.Contains(read(t, mem.CrashClone(vfs.CrashCloneCfg{}), "db/"+identityFile), record); time.Sleep(purgePoll) {
+	isWholeLog := func(f syncedPrefix) bool {
+		return "db/"+f.name == path && f.bytes == int64(len(log)-cryptfs.HeaderBytes)
+	}
+	for end := time.Now().Add(time.Minute); !slices.ContainsFunc(identityOf(t, mem.CrashClone(vfs.CrashCloneCfg{})).files, isWholeLog); time.Sleep(purgePoll) {
 		if time.Now().After(end) {
 			t.Fatal("the length of the log was not recorded")
 		}
 	}
 	for name, content := range map[string][]byte{
 		"one byte short": log[:len(log)-1], "one record short": log[:boundary], "half": log[:len(log)/2], "empty": {}, "missing": nil,
-		"zeroed tail": slices.Concat(log[:boundary], make([]byte, len(log)-boundary)),
+		"zeroed header": slices.Concat(make([]byte, cryptfs.HeaderBytes), log[cryptfs.HeaderBytes:]),
+		"zeroed tail":   slices.Concat(log[:boundary], make([]byte, len(log)-boundary)),
 	} {
 		disk := mem.CrashClone(vfs.CrashCloneCfg{})
 		if content != nil {

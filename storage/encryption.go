@@ -58,6 +58,14 @@ func isKeyError(err error) bool {
 	return errors.Is(err, ErrKeyRequired) || errors.Is(err, keyring.ErrUnknownKey)
 }
 
+// markDamagedHeader wraps err in ErrDamaged if it was caused by the named file's encryption header.
+func markDamagedHeader(name string, err error) error {
+	if errors.Is(err, cryptfs.ErrDamagedHeader) {
+		return fmt.Errorf("%w: %s: %w", ErrDamaged, name, err)
+	}
+	return err
+}
+
 // unwrapEncryption returns the file system below the encryption, and the keyring or nil.
 func unwrapEncryption(disk vfs.FS) (vfs.FS, *keyring.Keyring) {
 	if encrypted, ok := disk.(cryptfs.FS); ok {
@@ -95,7 +103,9 @@ func unsealIdentity(text []byte, keys *keyring.Keyring) (identity, error) {
 	if err != nil {
 		return identity{}, fmt.Errorf("decrypt the %s file: %w", identityFile, err)
 	}
-	return parseIdentity(text)
+	id, err := parseIdentity(text)
+	id.key = keyring.SealedWith(sealed)
+	return id, err
 }
 
 // checkKeys returns keyring.ErrUnknownKey if any file needs a key that the keyring lacks. Pebble would treat

@@ -79,7 +79,11 @@ func TestFault_FailedLogWriteIsNotAcknowledged(t *testing.T) {
 		for n := 1; n <= 100; n += 1 + n/rounds(2, 8) {
 			mem := vfs.NewCrashableMem()
 			injector, seen := failing(n, func(op errorfs.Op) bool {
-				return op.Kind == kind && filepath.Ext(op.Path) == ".log"
+				if op.Kind != kind || !isLog(op.Path) {
+					return false
+				}
+				info, err := decrypted(mem).Stat(op.Path)
+				return err == nil && info.Size() > 0 // Writing the header is part of creating the log, which has its own tests.
 			})
 			toggle := &errorfs.Toggle{Injector: injector}
 			cfg := small(errorfs.Wrap(mem, toggle))

@@ -59,13 +59,18 @@ type trackingFS struct {
 func isLog(name string) bool      { return filepath.Ext(name) == ".log" }
 func isManifest(name string) bool { return strings.HasPrefix(filepath.Base(name), "MANIFEST-") }
 
+const optionsPrefix = "OPTIONS-"
+
 func isTable(name string) bool { return filepath.Ext(name) == ".sst" }
 
 // Create implements vfs.FS. A failure to create a WAL file is reported as a fault instead of being
 // returned, because Pebble's error path would crash by releasing a lock that it does not hold.
 func (f *trackingFS) Create(name string, category vfs.DiskWriteCategory) (vfs.File, error) {
 	file, err := f.FS.Create(name, category)
-	if err == nil && category == compactionCategory {
+	if category == compactionCategory {
+		if err != nil { // Creating an encrypted file writes its header, which needs space.
+			return nil, markFull(err)
+		}
 		file = compactionFile{file, f.checkSpace}
 	}
 	if err == nil && isTable(name) {
@@ -97,6 +102,8 @@ func (f *trackingFS) Open(name string, opts ...vfs.OpenOption) (vfs.File, error)
 		return tableFile{file, name, f.reportDamage}, nil
 	case isLog(name) && f.salvage:
 		return wholeRecords(file, name)
+	case strings.HasPrefix(f.PathBase(name), optionsPrefix) && f.salvage: // It has no rows, and may be damaged.
+		return vfs.NewMemFile(nil), file.Close()
 	}
 	return file, nil
 }

@@ -11,6 +11,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"kith/actors/entity"
+	"kith/storage/cryptfs"
+	"kith/storage/keyring"
 )
 
 // rounds returns few, or many if the tests may take long.
@@ -21,9 +23,24 @@ func rounds(few, many int) int {
 	return few
 }
 
-// small is the configuration of a small store on fs.
+// testKeys encrypts the stores of all tests that do not rotate keys.
+var testKeys = keyring.InMemory()
+
+// decrypted returns the files of fs as Pebble sees them.
+func decrypted(fs vfs.FS) vfs.FS { return cryptfs.FS{FS: fs, Keys: testKeys} }
+
+func encryptedAt(dir string) Location { return Location{dir, testKeys} }
+
+func must(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// small is the configuration of a small encrypted store on fs.
 func small(fs vfs.FS) Config {
-	return Config{FS: fs, Dir: "db", CacheBytes: 1 << 20, MemTableBytes: 256 << 10,
+	return Config{FS: fs, Dir: "db", Keys: testKeys, CacheBytes: 1 << 20, MemTableBytes: 256 << 10,
 		Random: rand.NewChaCha8([32]byte{})}
 }
 

@@ -18,6 +18,8 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"golang.org/x/sys/unix"
+
+	"kith/storage/keyring"
 )
 
 // FormatVersion is the version of the on-disk format, covering both rows and files. Open rejects any other
@@ -173,11 +175,6 @@ func explainLock(err error) error {
 
 // inspect reads the identity, or starts to create a new store if there is none.
 func (dir *directory) inspect(cfg *Config, disk vfs.FS) error {
-	if !cfg.ReadOnly { // A read-only store replays its WAL in memory, so it needs no space.
-		if err := checkSpace(cfg, disk); err != nil {
-			return err
-		}
-	}
 	is, err := isStore(cfg, disk)
 	if err != nil {
 		return err
@@ -189,6 +186,14 @@ func (dir *directory) inspect(cfg *Config, disk vfs.FS) error {
 		if err := checkKeys(disk, cfg.Dir); err != nil {
 			return err
 		}
+	}
+	// Check the space after the keys, because it may delete the reserve.
+	if !cfg.ReadOnly { // A read-only store replays its WAL in memory, so it needs no space.
+		if err := checkSpace(cfg, disk); err != nil {
+			return err
+		}
+	}
+	if is {
 		if dir.found.copied && dir.found.incarnation != 0 && !cfg.ReadOnly {
 			if !cfg.scratch { // The copy may be older than what clients have already received.
 				cfg.Logger.Warn("store was copied or restored; clients must resync", "dir", cfg.Dir)
@@ -338,6 +343,7 @@ type identity struct {
 	secret      [secretBytes]byte
 	place       fileID
 	copied      bool           // the file is not at its recorded place; not persisted
+	key         keyring.ID     // the data key that sealed the file; not persisted
 	files       []syncedPrefix // durable prefix of each manifest and WAL file
 }
 

@@ -121,7 +121,7 @@ func TestOpen_RejectsOtherVersion(t *testing.T) {
 	}
 	older := fmt.Appendf(nil, "kith store\nformat %d\nincarnation 00c0ffee00c0ffee\n", FormatVersion)
 	write(t, fs, "db/KITH", fmt.Appendf(older, "crc32c %08x\n", crc32.Checksum(older, castagnoli)))
-	if _, err := Open(small(fs)); !errors.Is(err, ErrVersion) || errors.Is(err, ErrDamaged) {
+	if _, err := Open(Config{FS: fs, Dir: "db"}); !errors.Is(err, ErrVersion) || errors.Is(err, ErrDamaged) {
 		t.Errorf("Open of a store from before there were secrets = %v, want ErrVersion", err)
 	}
 }

@@ -44,7 +44,7 @@ func (o *outage) MaybeError(op errorfs.Op) error {
 
 // Whenever the power fails, even while the store is being opened after an earlier power
 // cut, it can be opened again, has everything that was acknowledged, and is not
-// reported as damaged.
+// reported as damaged. One store in five is not encrypted.
 func TestOpen_SucceedsAfterEveryPowerCut(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
@@ -52,11 +52,15 @@ func TestOpen_SucceedsAfterEveryPowerCut(t *testing.T) {
 	for seed := range uint64(rounds(25, 1000)) {
 		rng := rand.New(rand.NewPCG(seed, 1))
 		disk, groups := vfs.NewCrashableMem(), int64(0)
+		keys := testKeys
+		if seed%5 == 0 {
+			keys = nil
+		}
 		for life := range 12 {
 			o := &outage{disk: disk, rng: rand.New(rand.NewPCG(seed, rng.Uint64())), left: 1 + rng.IntN([]int{10, 40, 200}[rng.IntN(3)])}
 			o.acked.Store(groups)
 			cfg := small(errorfs.Wrap(disk, o))
-			cfg.Logger, cfg.MemTableBytes = slog.New(slog.DiscardHandler), 64<<10
+			cfg.Keys, cfg.Logger, cfg.MemTableBytes = keys, slog.New(slog.DiscardHandler), 64<<10
 			d, err := Open(cfg)
 			if err != nil {
 				t.Fatalf("seed %d, life %d: %v", seed, life, err)
@@ -86,6 +90,7 @@ func TestOpen_SucceedsAfterEveryPowerCut(t *testing.T) {
 			}
 			if groups > 0 {
 				look := small(disk.CrashClone(vfs.CrashCloneCfg{}))
+				look.Keys = keys
 				look.Salvage = func(_ string, err error) { t.Errorf("seed %d, life %d: %v", seed, life, err) }
 				mustClose(t, mustOpen(t, look))
 			}

@@ -9,6 +9,7 @@ import (
 	"math/rand/v2"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -42,7 +43,7 @@ func withCanary(t *testing.T, fs *vfs.MemFS) (files []string) {
 		t.Fatal(err)
 	}
 	for _, name := range names {
-		if _, err := still.Stat("db/" + name); err == nil && bytes.Contains(read(t, still, "db/"+name), []byte(canary)) {
+		if _, err := still.Stat("db/" + name); err == nil && !strings.HasPrefix(name, identityFile) && bytes.Contains(read(t, decrypted(still), "db/"+name), []byte(canary)) {
 			files = append(files, name)
 		}
 	}

@@ -78,7 +78,7 @@ func TestSalvage_SavesReadableRows(t *testing.T) {
 	var lost []Gap
 	var bad []string
 	to := filepath.Join(t.TempDir(), "saved")
-	done, err := Salvage(dir, to, false, func(l Gap) { lost = append(lost, l) }, func(file string, _ error) { bad = append(bad, file) }, nil)
+	done, err := Salvage(encryptedAt(dir), encryptedAt(to), false, func(l Gap) { lost = append(lost, l) }, func(file string, _ error) { bad = append(bad, file) }, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -215,7 +215,7 @@ func TestCopy_InterruptedDoesNotBecomeEmptyStore(t *testing.T) {
 	tries := 0
 	cut := errors.New("the power goes")
 	err := createDirAtomically(vfs.Default, to, func(made string) error {
-		_, err := copyFiles(from, made, func(CopyProgress) {
+		_, err := copyFiles(encryptedAt(from), encryptedAt(made), func(CopyProgress) {
 			tries++
 			if _, err := Open(onDisk(to)); !errors.Is(err, ErrIncompleteRestore) {
 				t.Errorf("after %d files: %v, want ErrIncompleteRestore", tries, err)
@@ -229,7 +229,7 @@ func TestCopy_InterruptedDoesNotBecomeEmptyStore(t *testing.T) {
 	if _, err := os.Stat(to); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("%s is there: %v", to, err)
 	}
-	if _, err := Copy(from, to, nil); err != nil {
+	if _, err := Copy(encryptedAt(from), encryptedAt(to), nil); err != nil {
 		t.Fatalf("the second attempt: %v", err)
 	}
 	if err := os.Mkdir(to+TempSuffix, 0o700); err != nil { // Another attempt was interrupted earlier.
@@ -382,7 +382,7 @@ func TestSalvage_MeasuresGapOnce(t *testing.T) {
 	}
 	mustClose(t, d)
 	damageFile(t, tables(t, dir)[0])
-	d = mustOpen(t, Config{Dir: dir, Logger: slog.New(slog.DiscardHandler), Salvage: func(string, error) {}})
+	d = mustOpen(t, Config{Dir: dir, Keys: testKeys, Logger: slog.New(slog.DiscardHandler), Salvage: func(string, error) {}})
 	view := d.View()
 	rows := SkipDamaged(view, func(Gap) {})
 	for _, reverse := range []bool{false, true} {

@@ -10,7 +10,7 @@ import (
 
 func TestScratch_NeverAheadOfStoreAfterPowerCut(t *testing.T) {
 	disk := vfs.NewCrashableMem()
-	d := mustOpen(t, Config{FS: disk, Dir: "store"})
+	d := mustOpen(t, Config{FS: disk, Dir: "store", Keys: testKeys})
 	defer mustClose(t, d)
 	s, err := OpenScratch(Config{FS: disk, Dir: "index"}, d)
 	if err != nil {
@@ -23,7 +23,7 @@ func TestScratch_NeverAheadOfStoreAfterPowerCut(t *testing.T) {
 	if err := s.Commit([]entity.Write{row("hello", "message")}); err != nil {
 		t.Fatal(err)
 	}
-	after := mustOpen(t, Config{FS: disk.CrashClone(vfs.CrashCloneCfg{}), Dir: "store"})
+	after := mustOpen(t, Config{FS: disk.CrashClone(vfs.CrashCloneCfg{}), Dir: "store", Keys: testKeys})
 	defer mustClose(t, after)
 	view := after.Snapshot()
 	defer view.Close()

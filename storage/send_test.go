@@ -15,6 +15,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"kith/actors/entity"
+	"kith/storage/keyring"
 )
 
 func mustApply(t *testing.T, d *DB, group ...entity.Write) {
@@ -91,13 +92,15 @@ func sent(t *testing.T) (stream []byte, files map[string][2]int) {
 // received returns the rows and the incarnation of the store that a stream makes.
 func received(t *testing.T, stream []byte) (rows string, incarnation uint64, err error) {
 	dir := filepath.Join(t.TempDir(), "db")
-	if err := Receive(bytes.NewReader(stream), dir, 77); err != nil {
+	keys := keyring.InMemory() // Each node has its own.
+	if err := Receive(bytes.NewReader(stream), Location{dir, keys}, 77); err != nil {
 		if _, statErr := os.Stat(filepath.Join(dir, identityFile)); statErr == nil {
 			t.Errorf("a copy has its identity after the error %v", err)
 		}
 		return "", 0, err
 	}
 	cfg := onDisk(dir)
+	cfg.Keys = keys
 	cfg.Logger, cfg.Fatal = slog.New(slog.DiscardHandler), func(error) {} // Reading returns it, too.
 	d, err := Open(cfg)
 	if err != nil {

@@ -9,7 +9,12 @@ import (
 	"slices"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"kith/storage/keyring"
 )
+
+// diskKeys encrypts every simulated store. Keys and salts are random, but no outcome depends on them.
+var diskKeys = keyring.InMemory()
 
 // powerCut returns the disk as it would be after a power failure, with all synced data and a random subset
 // of the unsynced blocks. Pebble's CrashClone is not reproducible, because it draws random numbers in map
@@ -56,8 +61,8 @@ func applyTornWrites(synced, full *vfs.MemFS, name string, seed uint64, percent 
 			continue
 		}
 		block := all[at:min(at+blockBytes, len(all))]
-		if grow := at + len(block) - len(kept); grow > 0 {
-			kept = append(kept, make([]byte, grow)...)
+		for len(kept) < at+len(block) {
+			kept = append(kept, ^all[len(kept)]) // Lost bytes are inverted, because zeros would decrypt differently in each run.
 		}
 		copy(kept[at:], block)
 		if at+len(block) == len(all) {

@@ -188,7 +188,7 @@ func (n *deletionNode) openStore(disk *vfs.MemFS) *storage.DB {
 			n.atSync()
 		}
 	})
-	db, err := storage.Open(storage.Config{FS: fs, Dir: "db", MemTableBytes: 1 << 20, CacheBytes: 1 << 20, Logger: slog.New(slog.DiscardHandler), Fatal: n.fatal})
+	db, err := storage.Open(storage.Config{FS: fs, Dir: "db", Keys: diskKeys, MemTableBytes: 1 << 20, CacheBytes: 1 << 20, Logger: slog.New(slog.DiscardHandler), Fatal: n.fatal})
 	n.must(err)
 	return db
 }

@@ -38,8 +38,8 @@ func (fs FS) Create(name string, category vfs.DiskWriteCategory) (vfs.File, erro
 	if _, err = raw.Write(h[:]); err == nil {
 		err = raw.Sync()
 	}
-	if err != nil {
-		return nil, errors.Join(err, raw.Close())
+	if err != nil { // Pebble does not know the file, and would never delete it.
+		return nil, errors.Join(err, raw.Close(), fs.Remove(name))
 	}
 	return &file{File: raw, block: block, writeStream: keystreamAt(block, 0)}, nil
 }

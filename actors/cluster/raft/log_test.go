@@ -13,16 +13,20 @@ import (
 
 	"kith/actors/entity"
 	"kith/storage"
+	"kith/storage/keyring"
 )
 
 // A disk has the store of a log.
 type disk struct {
-	t  *testing.T
-	fs *vfs.MemFS
-	db *storage.DB
+	t    *testing.T
+	fs   *vfs.MemFS
+	db   *storage.DB
+	keys *keyring.Keyring
 }
 
-func newDisk(t *testing.T) *disk { return &disk{t: t, fs: vfs.NewCrashableMem()} }
+func newDisk(t *testing.T) *disk {
+	return &disk{t: t, fs: vfs.NewCrashableMem(), keys: keyring.InMemory()}
+}
 
 func (d *disk) must(err error) {
 	if d.t.Helper(); err != nil {
@@ -33,7 +37,7 @@ func (d *disk) must(err error) {
 // open opens the log, as after a power cut.
 func (d *disk) open() *Log {
 	d.fs = d.fs.CrashClone(vfs.CrashCloneCfg{})
-	db, err := storage.Open(storage.Config{FS: d.fs, Dir: "log", MemTableBytes: 1 << 20, CacheBytes: 1 << 20})
+	db, err := storage.Open(storage.Config{FS: d.fs, Dir: "log", Keys: d.keys, MemTableBytes: 1 << 20, CacheBytes: 1 << 20})
 	d.must(err)
 	d.db = db
 	d.t.Cleanup(func() { d.must(db.Close()) })

@@ -12,6 +12,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"kith/storage"
+	"kith/storage/cryptfs"
+	"kith/storage/keyring"
 )
 
 // Disk is an in-memory disk for one store. It tracks which bytes have been synced.
@@ -28,6 +30,9 @@ const (
 	sectorBytes = 512
 )
 
+// diskKeys encrypts every simulated store. Keys and salts are random, but no outcome depends on them.
+var diskKeys = keyring.InMemory()
+
 // NewDisk returns an empty Disk.
 func NewDisk() *Disk { return &Disk{FS: vfs.NewCrashableMem()} }
 
@@ -36,7 +41,7 @@ func (w *Sim) Open(d *Disk) (*storage.DB, error) {
 	var seed [32]byte
 	binary.BigEndian.PutUint64(seed[:], w.Rand.Uint64())
 	return storage.Open(storage.Config{
-		FS: storage.SyncHook(d.FS, d.hook), Dir: folder, MemTableBytes: 1 << 20, CacheBytes: 1 << 20,
+		FS: storage.SyncHook(d.FS, d.hook), Dir: folder, Keys: diskKeys, MemTableBytes: 1 << 20, CacheBytes: 1 << 20,
 		Random: rand.NewChaCha8(seed), Logger: slog.New(slog.DiscardHandler), Fatal: func(err error) { w.Fail("a store has failed: %w", err) },
 	})
 }
@@ -80,8 +85,10 @@ func (d *Disk) torn(rng *rand.Rand) (*Disk, error) {
 		return nil, err
 	}
 	percent, sectors := []int{0, 50, 90, 100}[rng.IntN(4)], rand.New(rand.NewPCG(rng.Uint64(), 0))
-	kept = append(kept, make([]byte, max(0, len(all)-len(kept)))...)
-	for at := 0; at < len(all); at += sectorBytes {
+	for len(kept) < len(all) {
+		kept = append(kept, ^all[len(kept)]) // Lost bytes are inverted, because zeros would decrypt differently in each run.
+	}
+	for at := cryptfs.HeaderBytes; at < len(all); at += sectorBytes {
 		if sectors.IntN(100) < percent {
 			copy(kept[at:], all[at:min(at+sectorBytes, len(all))])
 		}
