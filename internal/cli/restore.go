@@ -234,7 +234,7 @@ func requireAccess(store storage.Location) error {
 	switch {
 	case err == nil:
 		return db.Close()
-	case errors.Is(err, keyring.ErrUnknownKey), errors.Is(err, storage.ErrLocked):
+	case errors.Is(err, keyring.ErrUnknownKey), errors.Is(err, storage.ErrInUse):
 		return err
 	}
 	return nil

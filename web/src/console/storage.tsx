@@ -154,7 +154,7 @@ export function Backups() {
   return (
     <Page
       title="Backups"
-      says="Backups don’t include keys or configuration, so save those separately. Named backups never expire."
+      says="Backups don’t include the encryption key or the configuration, so save those separately. Named backups never expire."
       asked={asked}
     >
       {({ destination, schedule, last, next, error, total, backups }) => (
