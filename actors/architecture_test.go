@@ -105,7 +105,7 @@ var imports = map[string]string{
 	"internal/server":              anything,
 	"internal/service/aiapi":       "actors/entity actors/pb internal/service/assistants gateway/httpapi internal/llm internal/legal/processors internal/llm/moderation",
 	"internal/service/assistants":  "actors/entity actors/tenancy internal/outbound actors/pb actors/conversation actors/invoke internal/llm internal/legal/processors internal/llm/moderation internal/workgroup",
-	"internal/service/botapi":      "actors/entity actors/tenancy actors/pb actors/policy actors/conversation actors/invoke gateway/httpapi gateway/ratelimit internal/outbound actors/trust internal/service/files internal/service/botapi/parsemode actors/user actors/feature/ internal/workgroup internal/media",
+	"internal/service/botapi":      "actors/entity actors/tenancy actors/pb actors/policy actors/conversation actors/invoke gateway/httpapi gateway/ratelimit internal/outbound actors/trust internal/service/files internal/service/botapi/parsemode storage/objects actors/user actors/feature/ internal/workgroup internal/media",
 	"internal/service/calendars":   "actors/entity actors/pb actors/conversation gateway/httpapi gateway/ratelimit",
 	"internal/service/console":     "actors/entity actors/tenancy actors/pb actors/policy actors/user actors/conversation actors/cluster storage internal/backup internal/legal gateway/httpapi internal/monitor internal/service/webhooks internal/service/signin actors/trust gateway/wire",
 	"internal/service/review":      "actors/entity actors/pb actors/invoke actors/tenancy internal/llm/moderation internal/outbound internal/workgroup",

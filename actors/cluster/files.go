@@ -1,9 +1,7 @@
 package cluster
 
 import (
-	"cmp"
 	"context"
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
@@ -28,8 +26,9 @@ type Files struct {
 
 // Uploads provides access to a node's unfinished uploads. It is implemented by files.Service.
 type Uploads interface {
-	// OpenUpload opens an unfinished upload if this node has at least length valid bytes of it.
-	OpenUpload(name string, length uint64) (*os.File, error)
+	// OpenUpload opens an unfinished upload if this node has at least length valid bytes of it, in a file
+	// of at least fileBytes. The two differ because an encrypted upload is padded.
+	OpenUpload(name string, length uint64, fileBytes int64) (*os.File, error)
 	// DeleteCopy deletes the local copy of an object, whether complete or partial.
 	DeleteCopy(name string) error
 }
@@ -53,7 +52,7 @@ func (f *Files) Serve(uploads Uploads) {
 		})
 	}
 	handle("PUT /objects", func(_ http.ResponseWriter, r *http.Request, name string) error {
-		return f.storeCopy(r.Context(), name, r.Body, int64(numberIn(r.URL.Query().Get("length"))), nil)
+		return f.storeCopy(r.Context(), objects.Object{Name: name, Bytes: int64(numberIn(r.URL.Query().Get("length")))}, r.Body)
 	})
 	handle("GET /objects", func(w http.ResponseWriter, r *http.Request, name string) error {
 		body, err := f.Store.Open(r.Context(), name, int64(numberIn(r.URL.Query().Get("offset"))), int64(numberIn(r.URL.Query().Get("length"))))
@@ -64,7 +63,8 @@ func (f *Files) Serve(uploads Uploads) {
 	})
 	handle("DELETE /objects", func(_ http.ResponseWriter, _ *http.Request, name string) error { return uploads.DeleteCopy(name) })
 	handle("GET /uploads", func(w http.ResponseWriter, r *http.Request, name string) error {
-		file, err := uploads.OpenUpload(name, numberIn(r.URL.Query().Get("length")))
+		fileBytes := numberIn(r.URL.Query().Get("length"))
+		file, err := uploads.OpenUpload(name, fileBytes-numberIn(r.URL.Query().Get("padding")), int64(fileBytes))
 		if err == nil {
 			send(w, file, r)
 		}
@@ -80,13 +80,8 @@ func send(w http.ResponseWriter, body io.ReadCloser, r *http.Request) {
 	_, _ = io.CopyN(deadlineWriter{w}, body, int64(numberIn(length))) // The peer detects a truncated response.
 }
 
-// HashCheck reports whether a SHA-256 hash matches an object. A nil HashCheck accepts any hash.
-type HashCheck = func(hash []byte) (bool, error)
-
-var errCorruptedCopy = errors.New("the peer's copy of the object is corrupted")
-
-// storeCopy verifies and stores an object received from a peer.
-func (f *Files) storeCopy(ctx context.Context, name string, body io.Reader, length int64, fits HashCheck) error {
+// storeCopy stores an object as it was received from a peer. It verifies the object if its hash is known.
+func (f *Files) storeCopy(ctx context.Context, o objects.Object, body io.Reader) error {
 	if f.node.DB.Low() {
 		return errors.New("the node's disk is nearly full")
 	}
@@ -98,17 +93,14 @@ func (f *Files) storeCopy(ctx context.Context, name string, body io.Reader, leng
 		return err
 	}
 	defer os.Remove(file.Name()) //nolint:errcheck // Leftovers are removed on the next start.
-	hash := sha256.New()
-	_, err = io.CopyN(io.MultiWriter(file, hash), body, length)
+	_, err = io.CopyN(file, body, o.StoredBytes())
+	if err == nil && o.MatchesHash != nil {
+		err = o.Extract(io.Discard, io.NewSectionReader(file, 0, o.StoredBytes()))
+	}
 	if err = errors.Join(err, file.Close()); err != nil {
 		return err
 	}
-	if fits != nil {
-		if right, err := fits(hash.Sum(nil)); !right {
-			return cmp.Or(err, errCorruptedCopy)
-		}
-	}
-	return f.Store.Put(ctx, name, file.Name())
+	return f.Store.Put(ctx, o.Name, file.Name())
 }
 
 // Put implements objects.Store.
@@ -230,7 +222,7 @@ func (f *Files) askOthers(ctx context.Context, path string, take func(io.ReadClo
 			}
 		}
 		cancel()
-		if lacks[p.id] = statusOf(err) == http.StatusNotFound || errors.Is(err, errCorruptedCopy); !lacks[p.id] && resp != nil {
+		if lacks[p.id] = statusOf(err) == http.StatusNotFound || errors.Is(err, objects.ErrCorrupt); !lacks[p.id] && resp != nil {
 			errs = append(errs, err) // This peer has the object, so do not report it as missing.
 		}
 	}
@@ -250,23 +242,23 @@ func (c cancelOnClose) Close() error {
 	return c.ReadCloser.Close()
 }
 
-// Fetch copies an object of the given length from a peer unless it is readable locally. It reports whether
+// Fetch copies an object from a peer unless it is readable locally. It reports whether
 // a copy was needed.
-func (f *Files) Fetch(ctx context.Context, name string, length int64, fits HashCheck) (fetched bool, err error) {
-	body, err := f.Store.Open(ctx, name, 0, length)
+func (f *Files) Fetch(ctx context.Context, o objects.Object) (fetched bool, err error) {
+	body, err := f.Store.Open(ctx, o.Name, 0, o.StoredBytes())
 	if err == nil {
 		return false, body.Close()
 	}
 	if !f.node.Clustered() {
 		return false, err
 	}
-	return true, f.Replace(ctx, name, length, fits)
+	return true, f.Replace(ctx, o)
 }
 
 // Replace overwrites the local copy of an object with a peer's copy that passes the hash check.
-func (f *Files) Replace(ctx context.Context, name string, length int64, fits HashCheck) error {
-	return f.askOthers(ctx, fmt.Sprintf("/objects/%s?length=%d", name, length), func(body io.ReadCloser) error {
-		return errors.Join(f.storeCopy(ctx, name, body, length, fits), body.Close())
+func (f *Files) Replace(ctx context.Context, o objects.Object) error {
+	return f.askOthers(ctx, fmt.Sprintf("/objects/%s?length=%d", o.Name, o.StoredBytes()), func(body io.ReadCloser) error {
+		return errors.Join(f.storeCopy(ctx, o, body), body.Close())
 	})
 }
 
@@ -276,12 +268,12 @@ func (f *Files) Repair() { f.node.OnReconnect() }
 // Clustered reports whether the node is a member of a cluster.
 func (f *Files) Clustered() bool { return f.node.Clustered() }
 
-// Upload returns the first length bytes of an unfinished upload that was started on another node.
-func (f *Files) Upload(ctx context.Context, name string, length int64) (io.ReadCloser, error) {
+// Upload returns the first fileBytes of an unfinished upload that was started on another node. See Uploads.
+func (f *Files) Upload(ctx context.Context, name string, length uint64, fileBytes int64) (io.ReadCloser, error) {
 	if !f.node.Clustered() {
 		return nil, objects.ErrNotFound
 	}
-	return f.fromOthers(ctx, fmt.Sprintf("/uploads/%s?length=%d", name, length))
+	return f.fromOthers(ctx, fmt.Sprintf("/uploads/%s?length=%d&padding=%d", name, fileBytes, uint64(fileBytes)-length))
 }
 
 // DeleteCopies asks all peers to delete their copies of an object. Errors are ignored, because a peer that

@@ -81,8 +81,9 @@ type BackupFiles struct {
 
 // A FilesCheckRequest is the body of POST /admin/files/check. The response is a files.CheckResult.
 type FilesCheckRequest struct {
-	Delete bool `json:"delete"` // delete unreferenced objects
-	Read   bool `json:"read"`   // read every object to detect corruption
+	Delete  bool `json:"delete"`  // delete unreferenced objects
+	Read    bool `json:"read"`    // read every object to detect corruption
+	Encrypt bool `json:"encrypt"` // replace plaintext objects with encrypted copies
 }
 
 // An ExportRequest is the body of POST /admin/export. The response is a ZIP file.

@@ -12,6 +12,9 @@ import (
 	"slices"
 	"strings"
 
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/descriptorpb"
+
 	"kith/actors/entity"
 	"kith/gateway/wire"
 	"kith/internal/server"
@@ -105,7 +108,7 @@ func (c *RowsCmd) print(out io.Writer, row entity.DumpedRow) error {
 	says := []byte("null")
 	if row.Fault == "" {
 		var err error
-		if says, err = wire.AppendJSON(nil, row.Row); err != nil {
+		if says, err = wire.AppendJSON(nil, redacted(row.Row)); err != nil {
 			says, row.Fault = []byte("null"), err.Error()
 		}
 	}
@@ -130,6 +133,17 @@ func (c *RowsCmd) print(out io.Writer, row entity.DumpedRow) error {
 	}
 	_, err := fmt.Fprintln(out, printable(strings.Join(append(words, string(says)), " ")))
 	return err
+}
+
+// redacted returns a copy of row without the fields that are marked debug_redact, such as encryption keys.
+func redacted(row proto.Message) proto.Message {
+	m := proto.Clone(row).ProtoReflect()
+	for field := range m.Range {
+		if field.Options().(*descriptorpb.FieldOptions).GetDebugRedact() {
+			m.Clear(field)
+		}
+	}
+	return m.Interface()
 }
 
 // ref parses the entity argument.

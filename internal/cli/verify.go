@@ -263,5 +263,5 @@ func requireObject(source objects.Store, o feature.Object) error {
 	if source == nil {
 		return errors.New("the objects directory does not exist")
 	}
-	return files.Verify(context.Background(), source, files.Name(o.Tenant, o.Name), int64(o.Bytes), o.MatchesHash)
+	return server.StoredObject(o).Verify(context.Background(), source)
 }

@@ -7,7 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
+	"io/fs"
 	"slices"
 	"time"
 )
@@ -26,13 +26,20 @@ const (
 // ErrUncleanable reports that a container is malformed, or has too many parts to clean.
 var ErrUncleanable = errors.New("the file's metadata cannot be removed")
 
+// A File is a file that can be edited in place, such as an *os.File.
+type File interface {
+	io.ReaderAt
+	io.WriterAt
+	Stat() (fs.FileInfo, error)
+}
+
 // InPlace overwrites the metadata of an MP4, QuickTime, HEIF, AVIF, WebM or Matroska file: locations,
 // device details, titles, recording times, and the samples of subtitle and metadata tracks. The file size
 // does not change. Files in other formats, and files rejected with ErrUncleanable, are left untouched.
 //
 // InPlace is idempotent, and can be rerun after an interruption. The caller must sync f. worked is how
 // long the call occupied a core, and is set even on error.
-func (c *Cleaner) InPlace(ctx context.Context, f *os.File) (worked time.Duration, err error) {
+func (c *Cleaner) InPlace(ctx context.Context, f File) (worked time.Duration, err error) {
 	if worked, err = c.cleanInPlace(ctx, f, usualShare); !errors.Is(err, ErrUncleanable) {
 		return worked, err
 	}
@@ -41,7 +48,7 @@ func (c *Cleaner) InPlace(ctx context.Context, f *os.File) (worked time.Duration
 }
 
 // cleanInPlace cleans f with each parser limit divided by share.
-func (c *Cleaner) cleanInPlace(ctx context.Context, f *os.File, share int64) (worked time.Duration, err error) {
+func (c *Cleaner) cleanInPlace(ctx context.Context, f File, share int64) (worked time.Duration, err error) {
 	turn, err := c.newLease(ctx, min(inPlaceMemoryBytes/share, c.budget()), share == 1)
 	if err != nil {
 		return 0, err
@@ -51,7 +58,7 @@ func (c *Cleaner) cleanInPlace(ctx context.Context, f *os.File, share int64) (wo
 	return turn.worked + time.Since(turn.since), err
 }
 
-func cleanWithLease(ctx context.Context, f *os.File, share int64, turn *lease) error {
+func cleanWithLease(ctx context.Context, f File, share int64, turn *lease) error {
 	info, err := f.Stat()
 	if err != nil {
 		return fmt.Errorf("read the file: %w", err)
@@ -156,7 +163,7 @@ func (c *container) blank(from, to int64) {
 	}
 }
 
-func (c *container) write(f *os.File) error {
+func (c *container) write(f File) error {
 	zeros := make([]edit, 0, len(c.blanks))
 	slices.SortFunc(c.blanks, func(a, b span) int { return cmp.Compare(a.from, b.from) })
 	var at int64 // Never moves backward, so overlapping blanks are written once.
@@ -173,7 +180,7 @@ func (c *container) write(f *os.File) error {
 
 // overwrite applies edits to f. Nearby edits are batched into one read and one write, so the I/O is
 // limited by the file size rather than the number of edits. Unchanged ranges are not written.
-func (c *container) overwrite(f *os.File, edits []edit) error {
+func (c *container) overwrite(f File, edits []edit) error {
 	slices.SortFunc(edits, func(a, b edit) int { return cmp.Compare(a.from, b.from) })
 	have, want := make([]byte, bufferBytes), make([]byte, bufferBytes)
 	for len(edits) > 0 {

@@ -19,7 +19,6 @@ import (
 	"kith/internal/backup"
 	"kith/internal/datadir"
 	"kith/internal/monitor"
-	"kith/internal/service/files"
 	"kith/storage"
 	"kith/storage/keyfile"
 	"kith/storage/objects"
@@ -239,22 +238,23 @@ func (n *Node) copyObjects(ctx context.Context, dir string) (done httpapi.Backup
 	}
 	rows := db.View()
 	err = feature.Objects(n.Host.Registry, rows, func(object feature.Object) error {
-		name, want := files.Name(object.Tenant, object.Name), int64(object.Bytes)
+		o := StoredObject(object)
+		name, want := o.Name, o.StoredBytes()
 		if want == 0 {
 			return nil // Unfinished uploads restart after a restore.
 		}
 		if n.Host.Clustered() {
-			_, _ = n.clusterFiles.Fetch(ctx, name, want, object.MatchesHash) // If this fails, the object is counted as lost below.
+			_, _ = n.clusterFiles.Fetch(ctx, o) // If this fails, the object is counted as lost below.
 		}
 		if err := n.requireBackupSpace(want); err != nil {
 			return err
 		}
 		bytes, err := mirror.Add(ctx, name)
 		if err == nil && bytes == want && !mirror.Linked(name) { // Verify only copies: older backups share a hard link's damage, but may hold an intact copy.
-			err = files.Verify(ctx, mirror.Copies(), name, want, object.MatchesHash)
+			err = o.Verify(ctx, mirror.Copies())
 		}
 		switch {
-		case errors.Is(err, objects.ErrNotFound) || errors.Is(err, files.ErrCorrupt) || err == nil && (bytes != want || n.Files.IsCorrupt(name)):
+		case errors.Is(err, objects.ErrNotFound) || errors.Is(err, objects.ErrCorrupt) || err == nil && (bytes != want || n.Files.IsCorrupt(name)):
 			done.Lost++
 		case err != nil:
 			return err

@@ -174,7 +174,7 @@ func (n *Node) repairFiles(ctx context.Context, requested uint64) error {
 		if o.Bytes == 0 {
 			return ctx.Err()
 		}
-		switch got, err := n.repairObject(ctx, o); {
+		switch got, err := n.repairObject(ctx, StoredObject(o)); {
 		case errors.Is(err, objects.ErrNotFound): // The object was just deleted, or is lost and will be reported by `kith files check`.
 		case err != nil:
 			failed = err
@@ -201,15 +201,14 @@ func (n *Node) repairFiles(ctx context.Context, requested uint64) error {
 }
 
 // repairObject fetches an object from a peer if the local copy is missing or known to be corrupt.
-func (n *Node) repairObject(ctx context.Context, o feature.Object) (fetched bool, err error) {
-	name, bytes := files.Name(o.Tenant, o.Name), int64(o.Bytes)
-	if !n.Files.IsCorrupt(name) || o.MatchesHash == nil {
-		return n.clusterFiles.Fetch(ctx, name, bytes, o.MatchesHash)
+func (n *Node) repairObject(ctx context.Context, o objects.Object) (fetched bool, err error) {
+	if !n.Files.IsCorrupt(o.Name) || o.MatchesHash == nil {
+		return n.clusterFiles.Fetch(ctx, o)
 	}
-	if err := n.clusterFiles.Replace(ctx, name, bytes, o.MatchesHash); err != nil {
+	if err := n.clusterFiles.Replace(ctx, o); err != nil {
 		return false, err
 	}
-	return true, n.Files.Reread(name, bytes, o.MatchesHash, &files.Finding{}) // Rereading clears the corruption warning.
+	return true, n.Files.Reread(o, &files.Finding{}) // Rereading clears the corruption warning.
 }
 
 // Cluster implements httpapi.Admin.

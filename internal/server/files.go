@@ -73,6 +73,7 @@ func (n *Node) openFiles() error {
 		KeepFree:    2 * uint64(n.Config.Storage.MinFreeBytes), // As the disk fills, reject uploads well before messages.
 		MemoryBytes: n.Config.Files.MemoryBytes, Post: n.Webhooks.Post, Log: n.Log, Metrics: n.Metrics,
 		Tenants: n.Tenants, Scanner: func(t *tenancy.Tenant) files.Scanner { return settingsOf(t).Scanner }, Pool: n.outbound,
+		EncryptAtRest: n.DB.Keys() != nil,
 	})
 	return err
 }
@@ -220,6 +221,9 @@ func (n *Node) scannerLink(owner entity.Caller, ref string) string {
 
 // CheckFiles implements httpapi.Admin.
 func (o Operator) CheckFiles(req httpapi.FilesCheckRequest) (any, error) {
+	if req.Encrypt && !o.Files.EncryptAtRest {
+		return nil, entity.ErrFieldInvalid.With("encrypt", "requires an encrypted store; see kith restore --encrypt")
+	}
 	if !o.checking.TryLock() {
 		return nil, errFilesCheckInProgress
 	}
@@ -228,20 +232,43 @@ func (o Operator) CheckFiles(req httpapi.FilesCheckRequest) (any, error) {
 		return nil, err
 	}
 	done, err := o.checkFiles(req.Delete, time.Time{})
-	if err == nil && req.Read { // This can take hours, so avoid a snapshot, which would pin deleted rows.
-		err = feature.Objects(o.Host.Registry, o.DB, func(object feature.Object) error {
-			if object.Bytes == 0 {
-				return nil
-			}
-			return o.Files.Reread(files.Name(object.Tenant, object.Name), int64(object.Bytes), object.MatchesHash, &done.Changed)
-		})
+	if err == nil && (req.Read || req.Encrypt) {
+		err = o.readObjects(req, &done)
 	}
 	if done.Missing.Objects > 0 && o.Host.Clustered() {
 		o.clusterFiles.Repair()
 	}
 	o.Log.Info("file check finished", "objects", done.Objects, "missing", done.Missing.Objects, "truncated", done.Truncated.Objects,
-		"changed", done.Changed.Objects, "unnamed", done.Unnamed.Objects, "deleted", done.Deleted, "complete", err == nil)
+		"changed", done.Changed.Objects, "unnamed", done.Unnamed.Objects, "deleted", done.Deleted, "encrypted", done.Encrypted, "complete", err == nil)
 	return done, err
+}
+
+// readObjects verifies or encrypts objects. This can take hours, so it avoids a snapshot, which would pin
+// deleted rows.
+func (n *Node) readObjects(req httpapi.FilesCheckRequest, done *files.CheckResult) error {
+	err := feature.Objects(n.Host.Registry, n.DB, func(o feature.Object) error {
+		switch {
+		case req.Encrypt && o.IsPlaintext() && o.Replace != nil && n.Tenants.Get(o.Tenant) != nil:
+			return n.Files.EncryptObject(o.Tenant, StoredObject(o), o.Replace, done)
+		case req.Read && o.Bytes > 0:
+			return n.Files.Reread(StoredObject(o), &done.Changed)
+		}
+		return nil
+	})
+	if err != nil || !req.Encrypt {
+		return err
+	}
+	if err := n.Host.CatchUp(); err != nil {
+		return err
+	}
+	left, _, err := feature.PlaintextObjects(n.Host.Registry, n.DB)
+	done.Plaintext = int64(left)
+	return err
+}
+
+// StoredObject returns the description with which o is read from an object store.
+func StoredObject(o feature.Object) objects.Object {
+	return objects.Object{Name: files.Name(o.Tenant, o.Name), Bytes: int64(o.Bytes), Key: o.Key, MatchesHash: o.MatchesHash}
 }
 
 func (n *Node) checkFiles(deleteUnnamed bool, settled time.Time) (files.CheckResult, error) {
@@ -254,7 +281,7 @@ func (n *Node) checkFiles(deleteUnnamed bool, settled time.Time) (files.CheckRes
 // namedObjects calls yield for each object that rows reference. See files.ObjectLister.
 func (n *Node) namedObjects(rows entity.Reader, yield func(name string, bytes int64) error) error {
 	return feature.Objects(n.Host.Registry, rows, func(o feature.Object) error {
-		return yield(files.Name(o.Tenant, o.Name), int64(o.Bytes))
+		return yield(files.Name(o.Tenant, o.Name), StoredObject(o).StoredBytes())
 	})
 }
 

@@ -156,8 +156,8 @@ func TestClusterFiles_CorruptFileIsReplaced(t *testing.T) {
 		awaitObjects(t, s.Config.FilesDir(), contents...)
 	}
 	for _, s := range []*testServer{a, b} {
-		for content, path := range objectFiles(t, s.Config.FilesDir()) {
-			must(t, os.WriteFile(path, []byte(strings.ToUpper(content)), 0o600))
+		for _, path := range objectFiles(t, s.Config.FilesDir()) {
+			flipMiddleBit(t, path)
 		}
 	}
 	_ = (&cli.FilesCheckCmd{AdminFlags: a.adminFlags(), Read: true}).Execute(io.Discard) // It finds them.
@@ -190,7 +190,7 @@ func TestClusterFiles_CheckOrDownloadRepairsObject(t *testing.T) {
 	}
 	path := objectFiles(t, a.Config.FilesDir())["dear bob"]
 	check := func() { _ = (&cli.FilesCheckCmd{AdminFlags: a.adminFlags()}).Execute(io.Discard) }
-	must(t, os.WriteFile(path, []byte("dear bob, and more"), 0o600))
+	appendToFile(t, path, []byte("and more"))
 	check()
 	awaitObjects(t, a.Config.FilesDir(), "dear bob")
 	for _, notice := range []func(){check, func() { ann.wantFile("/v1/files/"+ref, []byte("dear bob")) }} {

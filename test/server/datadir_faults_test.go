@@ -47,7 +47,7 @@ func TestDataDir_CorruptFileIsReportedAndNotServed(t *testing.T) {
 	path := "/v1/files/" + ann.upload(file, "")
 	s.AwaitSettled()
 	object := objectFiles(t, s.Config.FilesDir())[string(file)]
-	must(t, os.WriteFile(object, append([]byte{1}, file[1:]...), 0o600))
+	flipMiddleBit(t, object)
 
 	unread, _ := s.backUp(t, "unread")
 	var out bytes.Buffer
@@ -57,7 +57,8 @@ func TestDataDir_CorruptFileIsReportedAndNotServed(t *testing.T) {
 	if pages := s.exportFiles(t, "ann"); !strings.Contains(pages["files/1.html"], "This file is missing from the server.") {
 		t.Errorf("the copy says %s", pages["files/1.html"])
 	}
-	ann.request("GET", path, nil, "Range", "bytes=199000-").Want(t, 500, "missing or damaged on the server")
+	ann.wantAbortedDownload(path, "Range", "bytes=99000-99009")
+	ann.request("GET", path, nil, "Range", "bytes=199000-").Want(t, 206, string(file[199000:]))
 	if ready := s.readiness(t); !strings.Contains(ready, filepath.Base(object)) {
 		t.Errorf("/readyz says %s", ready)
 	}
@@ -65,9 +66,9 @@ func TestDataDir_CorruptFileIsReportedAndNotServed(t *testing.T) {
 		t.Errorf("kith backup printed %s", said)
 	}
 
-	must(t, os.WriteFile(object, file, 0o600))
+	flipMiddleBit(t, object)
 	ann.wantFile(path, file)
-	ann.request("GET", path, nil, "Range", "bytes=199000-").Want(t, 206, "")
+	ann.request("GET", path, nil, "Range", "bytes=99000-99009").Want(t, 206, "")
 	if ready := s.readiness(t); strings.Contains(ready, filepath.Base(object)) {
 		t.Errorf("after the repair /readyz says %s", ready)
 	}
@@ -80,13 +81,13 @@ func TestFilesCheck_ReadFindsCorruptFile(t *testing.T) {
 	s.Upload(t, "ann", "b", "another")
 	s.AwaitSettled()
 	object := objectFiles(t, s.Config.FilesDir())["letter"]
-	for _, content := range []string{"litter", "letter"} {
-		must(t, os.WriteFile(object, []byte(content), 0o600))
+	for _, changed := range []bool{true, false} {
+		flipMiddleBit(t, object)
 		var out bytes.Buffer
 		err := (&cli.FilesCheckCmd{AdminFlags: s.adminFlags(), Read: true}).Execute(&out)
-		changed, ready := content != "letter", s.readiness(t)
+		ready := s.readiness(t)
 		if (err != nil) != changed || strings.Contains(out.String(), filepath.Base(object)) != changed || strings.Contains(ready, filepath.Base(object)) != changed {
-			t.Errorf("with %q the check says %s and %v, and /readyz %s", content, &out, err, ready)
+			t.Errorf("changed = %t, but the check says %s and %v, and /readyz %s", changed, &out, err, ready)
 		}
 	}
 }
@@ -96,6 +97,7 @@ func TestDataDir_StartDeletesObjectOfLostEvent(t *testing.T) {
 	disk := t.TempDir()
 	s := startServer(t, t.TempDir(), "files.dir="+disk)
 	s.Upload(t, "ann", "a", "letter")
+	awaitObjects(t, disk, "letter")
 	s.Close(t)
 	mark := filepath.Join(s.Dir, datadir.RehearsalFile) // Its consumer drops the event.
 	must(t, os.WriteFile(mark, nil, 0o600))

@@ -65,20 +65,6 @@ func blankPNG(t testing.TB, width int) string {
 	return b.String()
 }
 
-// objectFiles returns the paths of the objects in a folder for files, by their content.
-func objectFiles(t testing.TB, dir string) map[string]string {
-	t.Helper()
-	paths, err := filepath.Glob(filepath.Join(dir, datadir.Objects, "*", "*", "*"))
-	must(t, err)
-	all := map[string]string{}
-	for _, path := range paths {
-		if content, err := os.ReadFile(path); err == nil { // It may just have been deleted.
-			all[string(content)] = path
-		}
-	}
-	return all
-}
-
 // exportFiles returns the files in the copy for a user, by path. It checks the manifest, and that each link leads to a file.
 func (s *testServer) exportFiles(t *testing.T, user string) map[string]string {
 	t.Helper()

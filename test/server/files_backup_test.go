@@ -55,7 +55,7 @@ func TestFilesBackup_RestoresFilesWithRows(t *testing.T) {
 	s := startServer(t, filepath.Join(t.TempDir(), "data"), "files.dir="+old)
 	ref := s.sendDocument(t, "ann", s.OpenDirect(t), "letter")
 	backup, said := s.backUp(t, "now")
-	if !strings.Contains(said, "It contains 1 uploaded file (6 B)") {
+	if !strings.Contains(said, "It contains 1 uploaded file (38 B)") {
 		t.Errorf("kith backup printed %s", said)
 	}
 	original, err := os.Stat(objectFiles(t, old)["letter"])
@@ -135,6 +135,7 @@ func TestFilesBackup_RestoreDeletesFilesOfErasedUser(t *testing.T) {
 	s.Upload(t, "ann", "unsent", "unsent, of ann")
 	s.sendDocument(t, "bob", ab, "of bob")
 	backup, _ := s.backUp(t, "before")
+	learnObjectKeys(t)
 	s.erase(t, "ann")
 	awaitObjects(t, s.Config.FilesDir(), "of bob")
 	data := s.newDataDirWithKeys(t)
@@ -230,7 +231,7 @@ func TestFilesBackup_OmitsS3Objects(t *testing.T) {
 	data := s.newDataDirWithKeys(t)
 	must(t, restore(backup, data))
 	again := startServer(t, data, settings...)
-	if done, err := again.checkFiles(t, true); err != nil || done.Deleted != 1 || done.Unnamed.Bytes != int64(len("afterwards")) {
+	if done, err := again.checkFiles(t, true); err != nil || done.Deleted != 1 || done.Unnamed.Bytes != storedBytes("afterwards") {
 		t.Errorf("the check has found %+v: %v", done, err)
 	}
 	if got, err := again.download(t, "ann", ref); got != "before" {

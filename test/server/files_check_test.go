@@ -26,7 +26,7 @@ func TestFilesCheck_FindsMissingTruncatedAndOrphanObjects(t *testing.T) {
 	for _, content := range []string{"fine", "missing", "truncated"} {
 		s.Upload(t, "ann", content, content)
 	}
-	if done, err := s.checkFiles(t, false); err != nil || done.Objects != 3 || done.Bytes != 20 {
+	if done, err := s.checkFiles(t, false); err != nil || done.Objects != 3 || done.Bytes != storedBytes("fine", "missing", "truncated") {
 		t.Errorf("in the beginning: %+v, %v", done, err)
 	}
 	s.AwaitSettled()
@@ -103,6 +103,7 @@ func TestFilesCheck_KeepsObjectsMissingFromBlobIndex(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	ref := s.Upload(t, "ann", "letter", "unindexed")
 	s.AwaitSettled()
+	learnObjectKeys(t)
 	s.Close(t)
 	must(t, os.Chtimes(objectFiles(t, s.Config.FilesDir())["unindexed"], time.Time{}, time.Now().Add(-2*time.Hour)))
 	object := strings.Repeat("3", 32)

@@ -3,7 +3,6 @@ package server_test
 import (
 	"bytes"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"image/jpeg"
 	"io"
@@ -63,7 +62,7 @@ func TestDownloads_ImageHasThumbnailsAndNoMetadata(t *testing.T) {
 		}
 	}
 	s.awaitFileCount(t, 1)
-	if stored, err := os.ReadFile(filesIn(s.Config.FilesDir())[0]); err != nil || bytes.Contains(stored, []byte("where ann lives")) {
+	if stored, err := readStoredFile(t, filesIn(s.Config.FilesDir())[0]); err != nil || !bytes.HasPrefix(stored, []byte("\xFF\xD8\xFF")) || bytes.Contains(stored, []byte("where ann lives")) {
 		t.Errorf("the metadata is stored (%v)", err)
 	}
 }
@@ -195,12 +194,8 @@ func TestDownloads_DuplicatesShareAndRepairOneObject(t *testing.T) {
 	ann.request("GET", "/v1/files/"+hers, nil).Want(t, 500, "missing or damaged on the server")
 	s.wantFileProblem(t, "object_lost")
 
-	must(t, os.WriteFile(filesIn(s.Config.FilesDir())[0], randomBytes(len(file)), 0o600))
-	if resp, err := ann.tryOpen("GET", "/v1/files/"+hers, nil); err == nil {
-		if _, err := io.ReadAll(resp.Body); errors.Join(err, resp.Body.Close()) == nil {
-			t.Error("a file that the disk has changed arrives as if it were whole")
-		}
-	}
+	must(t, os.WriteFile(filesIn(s.Config.FilesDir())[0], randomBytes(int(storedBytes(string(file)))), 0o600))
+	ann.wantAbortedDownload("/v1/files/" + hers)
 
 	his := bob.upload(file, "")
 	s.awaitFileCount(t, 1)

@@ -124,7 +124,7 @@ func TestEncryptedFiles_SurviveCleanupAndRestore(t *testing.T) {
 	f, unfinished := ann.uploadEncrypted("sealed"), ann.beginEncrypted(8)
 	ann.patchEncrypted(unfinished, 0, []byte("half")).Want(t, 204, "")
 	backup, said := s.backUp(t, "now")
-	wantContains(t, "kith backup", said, "It contains 1 uploaded file (6 B)")
+	wantContains(t, "kith backup", said, "It contains 1 uploaded file (38 B)")
 	s.Close(t)
 
 	data := s.newDataDirWithKeys(t)

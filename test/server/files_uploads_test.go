@@ -112,7 +112,7 @@ func TestUploads_Resume(t *testing.T) {
 
 	// After a power cut, the file may have anything behind what was acknowledged.
 	s.Close(t)
-	must(t, os.WriteFile(filesIn(s.Config.FilesDir())[0], slices.Concat(file[:500<<10], randomBytes(900<<10)), 0o600))
+	appendToFile(t, filesIn(s.Config.FilesDir())[0], randomBytes(900<<10))
 	s = startServer(t, dir)
 	ann = s.clientFor(t, "ann")
 	if offset = ann.offset(ref); offset != 500<<10 {

@@ -192,8 +192,8 @@ func TestHold_AbortsACorruptDownload(t *testing.T) {
 	c := s.openLegalCase(t)
 	c.decide(`"outcome":"HOLD"`)
 	c.disclose()
-	for content, path := range objectFiles(t, s.Config.FilesDir()) {
-		must(t, os.WriteFile(path, []byte("X"+content[1:]), 0o600))
+	for _, path := range objectFiles(t, s.Config.FilesDir()) {
+		flipMiddleBit(t, path)
 	}
 	resp, err := s.clientFor(t, "pia").tryOpen("GET", c.awaitCopy(), nil)
 	if err == nil {

@@ -98,11 +98,13 @@ func TestTenantDeletion_LeavesNoResidueEvenAfterRestore(t *testing.T) {
 	ann := deleted.client(t, s)
 	ann.stallUpload(ann.beginUpload(1<<20), 1<<20, []byte(strings.Repeat(deleted.word, 30_000)))
 	servertest.Eventually(t, "the upload is in progress", func() bool { return s.metric(t, "kith_files_received_bytes_total", "") >= 256<<10 })
+	wantOnlyEncrypted(t, s.Config.FilesDir(), kept.word, 2)
 	s.runTenant(t, "delete acme --yes")
 	during, _ := s.backUp(t, "during")
 	successor := s.fillTenant(t, "acme", "nightingale")
 	deleted.wantPurged(t, s)
-	for _, dir := range []string{datadir.Store, datadir.Index, "files/objects", "files/uploads"} {
+	wantOnlyEncrypted(t, s.Config.FilesDir(), kept.word, 2)
+	for _, dir := range []string{datadir.Store, datadir.Index} {
 		if len(findInFiles(t, filepath.Join(s.Dir, dir), kept.word)) == 0 {
 			t.Errorf("%s does not have the other tenant's text", dir)
 		}

@@ -33,7 +33,7 @@ func retainBlob(tx *entity.Tx, req *pb.RetainBlobRequest) (*pb.RetainBlobRespons
 		discardObject(tx, row.Object)
 	}
 	resize(tx, int64(req.Bytes-row.Bytes), int64(req.Bytes))
-	contents.Put(tx, key, &pb.IndexedBlob{Object: req.Object, Bytes: req.Bytes, Files: row.Files + 1})
+	contents.Put(tx, key, &pb.IndexedBlob{Object: req.Object, Key: req.Key, Bytes: req.Bytes, Files: row.Files + 1})
 	return &pb.RetainBlobResponse{}, nil
 }
 
@@ -73,7 +73,7 @@ func getBlob(v *entity.View, req *pb.GetBlobRequest) (*pb.GetBlobResponse, error
 		return &pb.GetBlobResponse{Bytes: size.GetFileBytes()}, nil
 	}
 	row, _ := contents.Get(v, pb.IndexedBlobKey{Content: req.Content})
-	return &pb.GetBlobResponse{Object: row.GetObject()}, nil
+	return &pb.GetBlobResponse{Object: row.GetObject(), Key: row.GetKey()}, nil
 }
 
 func discarded(v *entity.View, req *pb.DiscardedRequest) (*pb.DiscardedResponse, error) {

@@ -1,6 +1,7 @@
 package files
 
 import (
+	"cmp"
 	"crypto/hmac"
 	"time"
 
@@ -47,7 +48,7 @@ func encryptedUpload(v *entity.View, req *pb.EncryptedUploadRequest) (*pb.Upload
 	if !ok {
 		return nil, errFileNotFound
 	}
-	file := &pb.OwnFile{Length: f.Bytes, Received: f.Received, Original: true}
+	file := &pb.OwnFile{Length: f.Bytes, Received: f.Received, Original: true, Promised: f.Content, Key: f.Key}
 	if isComplete(f) {
 		file.State = pb.OwnFile_READY
 	} else {
@@ -59,6 +60,9 @@ func encryptedUpload(v *entity.View, req *pb.EncryptedUploadRequest) (*pb.Upload
 func progressEncrypted(tx *entity.Tx, req *pb.EncryptedFileProgressRequest) (*pb.FileProgressResponse, error) {
 	f, err := unfinishedEncrypted(tx, req.Id)
 	if err != nil {
+		return nil, err
+	}
+	if f.Key, err = agreeOnKey(f.Key, req.Key, f.Received > 0 || f.Content != ""); err != nil {
 		return nil, err
 	}
 	if f.Content, err = promise(tx, f.Content, req.Hash); err != nil {
@@ -99,7 +103,8 @@ func locateEncrypted(v *entity.View, req *pb.LocateEncryptedFileRequest) (*pb.Lo
 	case !isComplete(f):
 		return nil, errUploadIncomplete
 	default:
-		return &pb.LocateFileResponse{Object: req.Id, Metadata: &pb.FileMetadata{Mime: "application/octet-stream", Bytes: f.Bytes, Checksums: f.Checksums}}, nil
+		metadata := &pb.FileMetadata{Mime: "application/octet-stream", Bytes: f.Bytes, Checksums: f.Checksums}
+		return &pb.LocateFileResponse{Object: cmp.Or(f.Object, req.Id), Key: f.Key, Metadata: metadata}, nil
 	}
 }
 
@@ -185,5 +190,5 @@ func dropEncrypted(tx *entity.Tx, id string, f *pb.EncryptedFile) {
 	encryptedFiles.Delete(tx, key)
 	tx.CancelTimer(key.AppendTo(nil), &pb.ExpireEncryptedFileRequest{})
 	resize(tx, -int64(storedBytes(f)), -int64(storedBytes(f)))
-	discardObject(tx, id)
+	discardObject(tx, cmp.Or(f.Object, id))
 }

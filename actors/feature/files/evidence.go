@@ -78,7 +78,7 @@ func findEvidence(v *entity.View, req *pb.FindEvidenceFileRequest) (*pb.LocateFi
 	case index.Object == "":
 		return nil, errFileDeleted
 	}
-	return &pb.LocateFileResponse{Object: index.Object, Metadata: f.Metadata, Name: entry.Evidence.Content.GetFile().GetName()}, nil
+	return &pb.LocateFileResponse{Object: index.Object, Key: index.Key, Metadata: f.Metadata, Name: entry.Evidence.Content.GetFile().GetName()}, nil
 }
 
 // readableEvidence returns an entry that contains the file, and that Cases.Get shows to the caller.

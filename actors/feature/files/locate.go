@@ -28,7 +28,7 @@ func locate(v *entity.View, req *pb.LocateFileRequest) (*pb.LocateFileResponse, 
 	if err != nil {
 		return nil, err
 	}
-	return &pb.LocateFileResponse{Object: found.Object, Metadata: found.Metadata, Name: cmp.Or(name, found.Name)}, nil
+	return &pb.LocateFileResponse{Object: found.Object, Key: found.Key, Metadata: found.Metadata, Name: cmp.Or(name, found.Name)}, nil
 }
 
 // requireVisibleAt returns an error unless the caller may see the file in the given context. For a
@@ -96,9 +96,9 @@ func find(v *entity.View, req *pb.FindFileRequest) (*pb.LocateFileResponse, erro
 	if err != nil {
 		return nil, err
 	}
-	resp := &pb.LocateFileResponse{Object: index.Object, Metadata: f.Metadata}
+	resp := &pb.LocateFileResponse{Object: index.Object, Key: index.Key, Metadata: f.Metadata}
 	if resp.Object == "" { // RetainBlob has not reached the index yet.
-		resp.Object = objectOf(v, refOf(v, req.Owner, req.Id))
+		resp.Object, resp.Key = objectOf(v, refOf(v, req.Owner, req.Id)), f.Key
 	}
 	if mine {
 		resp.Name = f.Name

@@ -18,11 +18,17 @@ import (
 type Object struct {
 	Tenant entity.Tenant
 	Name   string
-	Bytes  uint64 // zero for an unfinished upload, whose object may not exist
+	Bytes  uint64 // of the plaintext; zero for an unfinished upload or copy, whose object may not exist
+	Key    []byte // empty if the object is not encrypted
 
-	// MatchesHash reports whether hash is the object's expected SHA-256. It is nil if the expected hash is
+	// MatchesHash reports whether hash is the SHA-256 of the plaintext. It is nil if the expected hash is
 	// unknown.
 	MatchesHash func(hash []byte) (bool, error)
+	// Replace returns the request that applies r to the object's row. It is nil for a file that is not in the
+	// blob index.
+	Replace func(r *pb.ObjectReplacement) entity.Message
+
+	reserved string // the name of an unfinished encrypted copy
 }
 
 // inventoryBatch limits the rows or entities read per View, to stay well below step_reads.
@@ -48,7 +54,7 @@ func Objects(registry *entity.Registry, rows entity.Reader, yield func(Object) e
 	}
 	for _, t := range tenants {
 		for i := range blobIndexDigits {
-			if err := in.blobIndex(entity.Name(t, pb.BlobIndexShard(blobIndexDigits[i:]))); err != nil {
+			if err := in.blobIndex(t, pb.BlobIndexShard(blobIndexDigits[i:])); err != nil {
 				return err
 			}
 		}
@@ -64,6 +70,20 @@ func Objects(registry *entity.Registry, rows entity.Reader, yield func(Object) e
 	}
 	return in.inFlight()
 }
+
+// PlaintextObjects returns the number and total size of the objects that are not encrypted at rest.
+func PlaintextObjects(registry *entity.Registry, rows entity.Reader) (objects, bytes uint64, err error) {
+	err = Objects(registry, rows, func(o Object) error {
+		if o.IsPlaintext() {
+			objects, bytes = objects+1, bytes+o.Bytes
+		}
+		return nil
+	})
+	return objects, bytes, err
+}
+
+// IsPlaintext reports whether the object is complete and not encrypted at rest.
+func (o Object) IsPlaintext() bool { return o.Bytes > 0 && len(o.Key) == 0 }
 
 // StoredBytes returns the total size of a tenant's objects after deduplication.
 func StoredBytes(registry *entity.Registry, rows entity.Reader, t entity.Tenant, pol *policy.Policy) (bytes uint64, err error) {
@@ -118,6 +138,9 @@ func UnfinishedUploads(registry *entity.Registry, rows entity.Reader, yield func
 	in.policy, _ = policy.Profile("dev")
 	tenants, err := entity.ReadTenants(rows)
 	for _, t := range tenants {
+		for i := 0; i < len(blobIndexDigits) && err == nil; i++ {
+			err = in.blobIndex(t, pb.BlobIndexShard(blobIndexDigits[i:]))
+		}
 		if err == nil {
 			err = in.encrypted(t)
 		}
@@ -158,8 +181,8 @@ func (in *inventory) unfinished(ref entity.Ref) (names []string, err error) {
 }
 
 // object builds an Object. content is its keyed hash, or empty if unknown.
-func (in *inventory) object(of entity.Ref, name string, bytes uint64, content string) Object {
-	o := Object{Tenant: of.Tenant, Name: name, Bytes: bytes}
+func (in *inventory) object(of entity.Ref, name string, key []byte, bytes uint64, content string) Object {
+	o := Object{Tenant: of.Tenant, Name: name, Key: key, Bytes: bytes}
 	if content != "" {
 		o.MatchesHash = func(hash []byte) (right bool, err error) {
 			err = in.browse(of, func(v *entity.View) { right = contentOf(v, hash) == content })
@@ -169,16 +192,24 @@ func (in *inventory) object(of entity.Ref, name string, bytes uint64, content st
 	return o
 }
 
-func (in *inventory) blobIndex(ref entity.Ref) error {
-	var last pb.IndexedBlobKey
+func (in *inventory) blobIndex(t entity.Tenant, shard string) error {
+	ref, last := entity.Name(t, shard), pb.IndexedBlobKey{}
 	return in.pages(ref, func(v *entity.View) (found []Object, more bool) {
 		for key, row := range contents.ScanAfter(v, nil, last) {
-			if last, found = key, append(found, in.object(ref, row.Object, row.Bytes, key.Content)); len(found) == inventoryBatch {
+			o := in.object(ref, row.Object, row.Key, row.Bytes, key.Content)
+			o.Replace, o.reserved = replaceIn(shard, key.Content), row.ReservedObject
+			if last, found = key, append(found, o); len(found) == inventoryBatch {
 				return found, true
 			}
 		}
 		return found, false
 	})
+}
+
+func replaceIn(shard, content string) func(*pb.ObjectReplacement) entity.Message {
+	return func(r *pb.ObjectReplacement) entity.Message {
+		return &pb.ReplaceObjectRequest{Shard: shard, Content: content, Replacement: r}
+	}
 }
 
 // encrypted yields the objects of a tenant's encrypted files, including unfinished uploads.
@@ -187,7 +218,9 @@ func (in *inventory) encrypted(t entity.Tenant) (err error) {
 		ref, last := entity.Name(t, pb.BlobIndexShard(blobIndexDigits[i:])), pb.EncryptedFileKey{}
 		err = in.pages(ref, func(v *entity.View) (found []Object, more bool) {
 			for key, f := range encryptedFiles.ScanAfter(v, nil, last) {
-				if last, found = key, append(found, in.object(ref, key.Id, storedBytes(f), f.Content)); len(found) == inventoryBatch {
+				o := in.object(ref, cmp.Or(f.Object, key.Id), f.Key, storedBytes(f), f.Content)
+				o.Replace, o.reserved = replaceIn(pb.BlobIndexShard(key.Id), ""), f.ReservedObject
+				if last, found = key, append(found, o); len(found) == inventoryBatch {
 					return found, true
 				}
 			}
@@ -227,7 +260,7 @@ func (in *inventory) owner(ref entity.Ref) error {
 				return nil, false
 			}
 			if !indexed && f.State != pb.OwnFile_REFUSED {
-				found = append(found, in.object(ref, objectOf(v, refOf(v, ref.ID, key.Id)), objectBytes(f.Metadata), f.Content))
+				found = append(found, in.object(ref, objectOf(v, refOf(v, ref.ID, key.Id)), f.Key, objectBytes(f.Metadata), f.Content))
 			}
 			if last, looked = key, looked+1; looked == inventoryBatch {
 				return found, true
@@ -242,7 +275,7 @@ func (in *inventory) owner(ref entity.Ref) error {
 func (in *inventory) inFlight() (failed error) {
 	each := func(t *entity.Tell) bool {
 		if req, ok := t.Call.Req.(*pb.RetainBlobRequest); ok && failed == nil {
-			failed = in.yield(in.object(t.From, req.Object, req.Bytes, req.Content))
+			failed = in.yield(in.object(t.From, req.Object, req.Key, req.Bytes, req.Content))
 		}
 		return failed == nil
 	}
@@ -262,7 +295,11 @@ func (in *inventory) pages(ref entity.Ref, page func(v *entity.View) (found []Ob
 			return err
 		}
 		for _, o := range found {
-			if err := in.yield(o); err != nil {
+			err := in.yield(o)
+			if err == nil && o.reserved != "" {
+				err = in.yield(Object{Tenant: o.Tenant, Name: o.reserved})
+			}
+			if err != nil {
 				return err
 			}
 		}

@@ -14,7 +14,10 @@ func (in *inventory) dataCopies(t entity.Tenant) error {
 		var last pb.DataCopyPartKey
 		return in.pages(ref, func(v *entity.View) (found []Object, more bool) {
 			for key, part := range trust.CopyParts.ScanAfter(v, nil, last) {
-				o := Object{Tenant: t, Name: part.Object, Bytes: part.Bytes}
+				o := Object{Tenant: t, Name: part.Object, Key: part.Key, Bytes: part.Bytes, reserved: part.ReservedObject}
+				o.Replace = func(r *pb.ObjectReplacement) entity.Message {
+					return &pb.ReplacePartObjectRequest{CaseId: ref.ID, CopyId: key.Copy, Attempt: key.Attempt, Index: key.Index, Replacement: r}
+				}
 				if part.Bytes > 0 {
 					o.MatchesHash = func(hash []byte) (bool, error) { return bytes.Equal(hash, part.Sha256), nil }
 				}

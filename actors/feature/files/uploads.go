@@ -1,6 +1,7 @@
 package files
 
 import (
+	"bytes"
 	"encoding/hex"
 	"strings"
 	"time"
@@ -85,12 +86,24 @@ func progress(tx *entity.Tx, req *pb.FileProgressRequest) (*pb.FileProgressRespo
 	if err != nil {
 		return nil, err
 	}
+	if f.Key, err = agreeOnKey(f.Key, req.Key, f.Received > 0 || f.Promised != ""); err != nil {
+		return nil, err
+	}
 	if f.Promised, err = promise(tx, f.Promised, req.Hash); err != nil {
 		return nil, err
 	}
 	f.Received = min(req.Received, f.Length-1) // Only Finish may report the full length, which clients treat as completion.
 	put(tx, id, f)
 	return &pb.FileProgressResponse{}, nil
+}
+
+// agreeOnKey returns an upload's key. The first progress report sets it. A node that started the same upload
+// with another key is rejected, and its client resumes.
+func agreeOnKey(current, reported []byte, started bool) ([]byte, error) {
+	if (started || len(current) > 0) && !bytes.Equal(current, reported) {
+		return nil, errUploadIncomplete
+	}
+	return reported, nil
 }
 
 // promise returns the content hash that an upload's object must have, given the earlier promise and an
@@ -122,7 +135,7 @@ func finish(tx *entity.Tx, req *pb.FinishFileRequest) (*pb.FinishFileResponse, e
 		tx.Emit(&pb.FileQuarantined{Ref: req.Ref})
 	}
 	put(tx, id, f)
-	tx.Tell(blobIndexOf(tx, f.Content), &pb.RetainBlobRequest{Content: f.Content, Object: objectOf(tx, req.Ref), Bytes: objectBytes(f.Metadata)})
+	tx.Tell(blobIndexOf(tx, f.Content), &pb.RetainBlobRequest{Content: f.Content, Object: objectOf(tx, req.Ref), Key: f.Key, Bytes: objectBytes(f.Metadata)})
 	return &pb.FinishFileResponse{}, nil
 }
 
@@ -167,7 +180,7 @@ func recordScan(tx *entity.Tx, req *pb.RecordScanRequest) (*pb.RecordScanRespons
 	f = f.CloneVT()
 	if f.State = pb.OwnFile_READY; req.Refused {
 		discard(tx, id, f)
-		f.State, f.Content, f.Metadata = pb.OwnFile_REFUSED, "", nil
+		f.State, f.Content, f.Metadata, f.Key = pb.OwnFile_REFUSED, "", nil, nil
 	}
 	put(tx, id, f)
 	return &pb.RecordScanResponse{}, nil

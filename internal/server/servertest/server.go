@@ -38,7 +38,9 @@ func StartWithLog(t testing.TB, c config.Config, log *slog.Logger) (*Server, err
 	}
 	must(t, n.Start())
 	s := &Server{n, c.DataDir}
+	started.Store(s, t.Name())
 	t.Cleanup(func() {
+		started.Delete(s)
 		s.Close(t)
 		s.Node = nil // Free the node: package testing retains a parallel test's cleanup functions until all tests end.
 	})

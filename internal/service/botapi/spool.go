@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"io"
 	"net/http"
-	"os"
 	"sync"
 	"time"
 
 	"kith/actors/entity"
+	"kith/storage/objects"
 )
 
 // Spools reserve disk space in blocks. Each takes at least one, so the limits also bound the open files.
@@ -23,7 +23,7 @@ var errCannotSpool = newError(http.StatusInsufficientStorage, "the server cannot
 // A spool is a temporary file for the uploads of one request. They cannot go directly to the file service,
 // because it needs their sizes first, and because the other parameters may follow them.
 type spool struct {
-	file   *os.File
+	file   *objects.Draft
 	size   int64
 	budget *spoolBudget
 	owner  entity.Ref
@@ -55,7 +55,7 @@ func (s *spool) Write(p []byte) (int, error) {
 	if err := s.reserve(s.size + int64(len(p))); err != nil {
 		return 0, err
 	}
-	n, err := s.file.Write(p)
+	n, err := s.file.WriteAt(p, s.size)
 	s.size += int64(n)
 	if err != nil {
 		return n, errCannotSpool

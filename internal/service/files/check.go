@@ -42,6 +42,10 @@ type CheckResult struct {
 	Unnamed   Finding `json:"unnamed"`   // orphans that no row refers to
 	Young     int64   `json:"young"`     // unreferenced, but still within the grace period
 	Deleted   int64   `json:"deleted"`   // orphans that were deleted
+
+	// The remaining fields are set only if encryption was requested.
+	Encrypted int64 `json:"encrypted,omitempty"`
+	Plaintext int64 `json:"plaintext,omitempty"` // objects that could not be encrypted
 }
 
 // A Finding counts objects that have the same problem.

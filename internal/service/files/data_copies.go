@@ -5,34 +5,31 @@ import (
 	"crypto/sha256"
 	"errors"
 	"io"
-	"os"
 
 	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/storage/objects"
 )
 
-// StorePart durably stores r as a part of a data copy, and returns the part with its size and hash. A row must
+// StorePart durably stores r as a part of a data copy, and returns the part with its size, hash and key. A row must
 // already refer to the object, so that it is deleted after a crash.
 func (s *Service) StorePart(t entity.Tenant, object string, r io.Reader) (part *pb.DataCopyPart, err error) {
 	name, hash := Name(t, object), sha256.New()
-	f, err := os.OpenFile(s.uploadPath(name), os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
+	if err := s.requireDiskSpace(checkpointBytes); err != nil {
+		return nil, err
+	}
+	staged := s.uploadPath(name)
+	defer func() { err = errors.Join(err, remove(staged)) }()
+	part = &pb.DataCopyPart{Object: object, Key: s.newKey()}
+	err = s.stage(staged, part.Key, func(w io.Writer) error {
+		n, err := io.Copy(io.MultiWriter(w, hash), r)
+		part.Bytes, part.Sha256 = uint64(n), hash.Sum(nil)
+		return err
+	})
 	if err != nil {
 		return nil, err
 	}
-	defer func() { err = errors.Join(err, f.Close(), remove(f.Name())) }()
-	part = &pb.DataCopyPart{Object: object}
-	for n := int64(checkpointBytes); n == checkpointBytes; part.Bytes += uint64(n) {
-		if err := s.requireDiskSpace(checkpointBytes); err != nil {
-			return nil, err
-		}
-		n, err = io.Copy(io.MultiWriter(f, hash), io.LimitReader(r, checkpointBytes))
-		if err = errors.Join(err, f.Sync()); err != nil {
-			return nil, err
-		}
-	}
-	part.Sha256 = hash.Sum(nil)
-	return part, s.recordStoreResult(s.Store.Put(s.group.Context(), name, f.Name()))
+	return part, s.recordStoreResult(s.Store.Put(s.group.Context(), name, staged))
 }
 
 // SendPart writes a part of a data copy to w, using one of the caller's transfer slots. It returns ErrLost if the
@@ -44,7 +41,7 @@ func (s *Service) SendPart(w io.Writer, who entity.Caller, part *pb.DataCopyPart
 	}
 	defer end()
 	name, hash := Name(who.Tenant, part.Object), sha256.New()
-	body, err := s.Store.Open(s.group.Context(), name, 0, int64(part.Bytes))
+	body, err := objects.Object{Name: name, Bytes: int64(part.Bytes), Key: part.Key}.Open(s.group.Context(), s.Store, 0, int64(part.Bytes))
 	if errors.Is(err, objects.ErrNotFound) || errors.Is(err, objects.ErrDamaged) {
 		return s.recordLoss(name, loss{})
 	}
@@ -52,7 +49,7 @@ func (s *Service) SendPart(w io.Writer, who entity.Caller, part *pb.DataCopyPart
 		return err
 	}
 	_, err = io.Copy(io.MultiWriter(w, hash), body)
-	if err = errors.Join(err, body.Close()); err == nil && !bytes.Equal(hash.Sum(nil), part.Sha256) {
+	if err = errors.Join(err, body.Close()); errors.Is(err, objects.ErrCorrupt) || err == nil && !bytes.Equal(hash.Sum(nil), part.Sha256) {
 		return s.recordLoss(name, loss{corrupt: true})
 	}
 	return err

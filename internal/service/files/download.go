@@ -41,7 +41,7 @@ type File struct {
 	who      entity.Caller
 	place    *pb.FilePlace
 	size     Size // as requested
-	object   string
+	object   objects.Object
 	offset   int64    // start of this size within the object
 	checksum []uint32 // the expected CRC-32C; empty if unknown
 	embedded []byte   // the content of a built-in sticker, which has no object
@@ -69,7 +69,7 @@ func (f *File) load() error {
 		return err
 	}
 	facts, size := found.Metadata, f.size
-	f.Kind, f.Mime, f.Name, f.Bytes, f.object = facts.Kind, facts.Mime, found.Name, int64(facts.Bytes), found.Object
+	f.Kind, f.Mime, f.Name, f.Bytes, f.object = facts.Kind, facts.Mime, found.Name, int64(facts.Bytes), f.objectOf(found)
 	switch {
 	case size == Small && facts.SmallBytes > 0:
 		f.Mime, f.Bytes, f.offset = facts.ThumbnailMime, int64(facts.SmallBytes), int64(facts.Bytes+facts.MediumBytes)
@@ -85,7 +85,11 @@ func (f *File) load() error {
 	return nil
 }
 
-func (f *File) name() string { return Name(f.who.Tenant, f.object) }
+func (f *File) name() string { return f.object.Name }
+
+func (f *File) objectOf(found *pb.LocateFileResponse) objects.Object {
+	return objects.Object{Name: Name(f.who.Tenant, found.Object), Bytes: objectBytes(found.Metadata), Key: found.Key}
+}
 
 func (f *File) locate() (*pb.LocateFileResponse, error) {
 	if f.service.group.Context().Err() != nil {
@@ -126,10 +130,11 @@ func (f *File) open(from, bytes int64) (io.ReadCloser, error) {
 	}
 	s := f.service
 	for {
-		if bytes < f.Bytes && s.IsCorrupt(f.name()) { // Ranges cannot be verified, so resuming would complete a corrupt download.
+		// Ranges of a plaintext object cannot be verified, so resuming would complete a corrupt download.
+		if bytes < f.Bytes && len(f.object.Key) == 0 && s.IsCorrupt(f.name()) {
 			return nil, s.metrics.problem(objectLost, ErrLost)
 		}
-		body, err := s.Store.Open(s.group.Context(), f.name(), f.offset+from, bytes)
+		body, err := f.object.Open(s.group.Context(), s.Store, f.offset+from, bytes)
 		if err == nil && bytes == f.Bytes {
 			s.markRepaired(f.name(), loss{})
 		}
@@ -140,10 +145,10 @@ func (f *File) open(from, bytes int64) (io.ReadCloser, error) {
 		switch {
 		case refused != nil:
 			return nil, refused
-		case found.Object == f.object:
+		case f.objectOf(found).Name == f.name():
 			return nil, s.recordLoss(f.name(), loss{})
 		}
-		f.object = found.Object // Deduplication just replaced the object; retry with the new one.
+		f.object = f.objectOf(found) // Deduplication or encryption just replaced the object; retry with the new one.
 	}
 }
 
@@ -161,8 +166,8 @@ type Download struct {
 // Context returns a context that is canceled when the server stops.
 func (r *Download) Context() context.Context { return r.file.service.group.Context() }
 
-// Read implements io.Reader. If a full download fails its checksum, Read returns ErrLost instead of the
-// final bytes.
+// Read implements io.Reader. It returns ErrLost instead of a corrupt segment of an encrypted object, or
+// instead of the final bytes of a full download that fails its checksum.
 func (r *Download) Read(b []byte) (int, error) {
 	if r.file.embedded == nil && time.Since(r.asked) >= recheckInterval {
 		r.asked = time.Now()
@@ -172,6 +177,9 @@ func (r *Download) Read(b []byte) (int, error) {
 		}
 	}
 	n, err := r.body.Read(b)
+	if f := r.file; errors.Is(err, objects.ErrCorrupt) {
+		return 0, f.service.recordLoss(f.name(), loss{corrupt: true, offset: f.offset})
+	}
 	r.read, r.checksum = r.read+int64(n), crc32.Update(r.checksum, castagnoli, b[:n])
 	if f := r.file; n > 0 && r.read == f.Bytes && len(f.checksum) > 0 {
 		changed := loss{corrupt: true, offset: f.offset}

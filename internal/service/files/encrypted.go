@@ -10,6 +10,7 @@ import (
 	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/gateway/httpapi"
+	"kith/storage/objects"
 )
 
 const (
@@ -96,8 +97,8 @@ func (e *encryptedFile) read() (*pb.UploadResponse, error) {
 	return call[*pb.UploadResponse](e.service, e.server, &pb.EncryptedUploadRequest{Shard: e.shard, Id: e.id})
 }
 
-func (e *encryptedFile) progress(received uint64, hash []byte) error {
-	_, err := call[*pb.FileProgressResponse](e.service, e.server, &pb.EncryptedFileProgressRequest{Shard: e.shard, Id: e.id, Received: received, Hash: hash})
+func (e *encryptedFile) progress(received uint64, key objects.Key, hash []byte) error {
+	_, err := call[*pb.FileProgressResponse](e.service, e.server, &pb.EncryptedFileProgressRequest{Shard: e.shard, Id: e.id, Received: received, Key: key, Hash: hash})
 	return err
 }
 

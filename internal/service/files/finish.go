@@ -12,9 +12,10 @@ import (
 	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/internal/media"
+	"kith/storage/objects"
 )
 
-// cleanSuffix is appended to an upload's path for the copy of an image with its metadata stripped.
+// cleanSuffix is appended to an upload's path for its object, if that is a cleaned or encrypted copy.
 const cleanSuffix = ".clean"
 
 // finish processes a fully received upload, stores its object, and marks the file as complete.
@@ -25,14 +26,20 @@ func (u *upload) finish() error {
 	if err != nil {
 		return err
 	}
-	sum, err := measure(object, facts)
+	if object == path && len(u.key) > 0 {
+		object += cleanSuffix
+		if err := u.stage(object, u.key, u.copyTo); err != nil {
+			return u.recordStoreResult(err)
+		}
+	}
+	sum, err := measure(object, u.key, facts)
 	if err != nil {
 		return u.recordStoreResult(err)
 	}
 	if err := u.requireOwnership(); err != nil {
 		return err
 	}
-	switch err := u.record.progress(u.durable, sum); {
+	switch err := u.record.progress(u.durable, u.key, sum); {
 	case err != nil && entity.Public(err).Code == entity.Invalid:
 		return u.refuse(wrongChecksum, err)
 	case err != nil:
@@ -51,6 +58,13 @@ func (u *upload) finish() error {
 	u.metrics.uploads.Inc()
 	_ = errors.Join(remove(path+confirmedSuffix), remove(path)) // On failure, the next startup removes them.
 	return nil
+}
+
+func (u *upload) copyTo(w io.Writer) error {
+	buffer := buffers.Get().(*[bufferBytes]byte)
+	defer buffers.Put(buffer)
+	_, err := io.CopyBuffer(w, io.NewSectionReader(u.file, 0, int64(u.row.Length)), buffer[:])
+	return err
 }
 
 // clean detects an upload's type, strips its metadata, and returns the path of the result. It rejects a
@@ -115,22 +129,17 @@ func (u *upload) cleanInTurn(kind media.Kind, facts *pb.FileMetadata) (path stri
 }
 
 func (u *upload) cleanImage(path string, facts *pb.FileMetadata) error {
-	if err := remove(path); err != nil { // It may be hard-linked to the object from an earlier attempt.
-		return err
-	}
 	if err := u.requireDiskSpace(u.row.Length); err != nil {
 		return err
 	}
-	out, err := os.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
-	if err != nil {
-		return err
-	}
-	w := bufio.NewWriterSize(out, bufferBytes)
-	p, err := u.cleaner.Image(u.group.Context(), w, u.file, int64(u.row.Length))
-	u.transfers.chargeDelay(u.who, p.HeldUp)
-	facts.Width, facts.Height, facts.Blur, facts.ThumbnailMime = uint32(p.Width), uint32(p.Height), p.Blur, p.ThumbnailType
-	facts.Bytes, facts.MediumBytes, facts.SmallBytes = uint64(p.Bytes), uint64(p.MediumBytes), uint64(p.SmallBytes)
-	return errors.Join(err, w.Flush(), out.Close())
+	return u.stage(path, u.key, func(out io.Writer) error {
+		w := bufio.NewWriterSize(out, bufferBytes)
+		p, err := u.cleaner.Image(u.group.Context(), w, u.file, int64(u.row.Length))
+		u.transfers.chargeDelay(u.who, p.HeldUp)
+		facts.Width, facts.Height, facts.Blur, facts.ThumbnailMime = uint32(p.Width), uint32(p.Height), p.Blur, p.ThumbnailType
+		facts.Bytes, facts.MediumBytes, facts.SmallBytes = uint64(p.Bytes), uint64(p.MediumBytes), uint64(p.SmallBytes)
+		return errors.Join(err, w.Flush())
+	})
 }
 
 // refuse deletes an upload that can never be completed, counts the problem, and returns why.
@@ -144,18 +153,24 @@ func (u *upload) refuse(p problem, why error) error {
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// measure returns the SHA-256 of the file at path, and appends the CRC-32C of each of its parts to facts.
-func measure(path string, facts *pb.FileMetadata) ([]byte, error) {
+// measure returns the SHA-256 of the plaintext at path, and appends the CRC-32C of each of its parts to facts.
+func measure(path string, key objects.Key, facts *pb.FileMetadata) ([]byte, error) {
 	f, err := os.Open(path)
 	if err != nil {
 		return nil, err
 	}
 	buffer, whole := buffers.Get().(*[bufferBytes]byte), sha256.New()
 	defer buffers.Put(buffer)
+	plaintext := objects.Object{Bytes: objectBytes(facts), Key: key}.Decrypt(f)
 	for _, bytes := range []uint64{facts.Bytes, facts.MediumBytes, facts.SmallBytes} {
 		part := crc32.New(castagnoli)
-		_, failed := io.CopyBuffer(io.MultiWriter(whole, part), io.LimitReader(f, int64(bytes)), buffer[:])
+		_, failed := io.CopyBuffer(io.MultiWriter(whole, part), io.LimitReader(plaintext, int64(bytes)), buffer[:])
 		facts.Checksums, err = append(facts.Checksums, part.Sum32()), errors.Join(err, failed)
 	}
 	return whole.Sum(nil), errors.Join(err, f.Close())
+}
+
+// objectBytes returns the size of a file with its thumbnails.
+func objectBytes(facts *pb.FileMetadata) int64 {
+	return int64(facts.Bytes + facts.MediumBytes + facts.SmallBytes)
 }

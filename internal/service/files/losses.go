@@ -1,11 +1,8 @@
 package files
 
 import (
-	"context"
-	"crypto/sha256"
 	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"slices"
 	"sync"
@@ -82,40 +79,22 @@ func (s *Service) LossWarning() error {
 	return nil
 }
 
-// ErrCorrupt means that an object has the expected size but the wrong content.
-var ErrCorrupt = errors.New("object content does not match its hash")
-
-// HashMatcher reports whether a SHA-256 hash matches an object.
-type HashMatcher func(hash []byte) (bool, error)
-
-// Verify reads an object and returns ErrCorrupt if fits rejects its SHA-256. If fits is nil, it checks
-// only that the object is readable.
-func Verify(ctx context.Context, store objects.Store, name string, bytes int64, fits HashMatcher) error {
-	r, err := store.Open(ctx, name, 0, bytes)
-	if err != nil {
-		return err
-	}
-	hash := sha256.New()
-	_, err = io.Copy(hash, r)
-	if err = errors.Join(err, r.Close()); err != nil || fits == nil {
-		return err
-	}
-	right, err := fits(hash.Sum(nil))
-	if err == nil && !right {
-		return ErrCorrupt
-	}
-	return err
-}
-
 // Reread verifies an object and adds it to changed if it is corrupt. It ignores missing and truncated
 // objects, which only Check can distinguish from concurrent deletions.
-func (s *Service) Reread(name string, bytes int64, fits HashMatcher, changed *Finding) error {
-	switch err := Verify(s.group.Context(), s.Store, name, bytes, fits); {
-	case err == nil:
-		s.forgetLoss(name)
-	case errors.Is(err, ErrCorrupt), errors.Is(err, syscall.EIO): // Checksumming file systems report corruption as EIO.
-		changed.add(name, bytes)
-		_ = s.recordLoss(name, loss{corrupt: true}) // The returned error is meant for clients.
+func (s *Service) Reread(o objects.Object, changed *Finding) error {
+	if err := o.Verify(s.group.Context(), s.Store); err != nil {
+		return s.reportDamage(o, err, changed)
+	}
+	s.forgetLoss(o.Name)
+	return nil
+}
+
+// reportDamage handles an error from reading o, as Reread describes. It returns err if that is not damage.
+func (s *Service) reportDamage(o objects.Object, err error, changed *Finding) error {
+	switch {
+	case errors.Is(err, objects.ErrCorrupt), errors.Is(err, syscall.EIO): // Checksumming file systems report corruption as EIO.
+		changed.add(o.Name, o.StoredBytes())
+		_ = s.recordLoss(o.Name, loss{corrupt: true}) // The returned error is meant for clients.
 	case !errors.Is(err, objects.ErrNotFound) && !errors.Is(err, objects.ErrDamaged):
 		return err
 	}

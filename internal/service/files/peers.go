@@ -16,8 +16,8 @@ import (
 type Peers interface {
 	// Clustered reports whether this server is part of a cluster.
 	Clustered() bool
-	// Upload fetches the first length bytes of an unfinished upload from a node that has them.
-	Upload(ctx context.Context, name string, length int64) (io.ReadCloser, error)
+	// Upload fetches the first fileBytes of an unfinished upload's file from a node that has length committed bytes.
+	Upload(ctx context.Context, name string, length uint64, fileBytes int64) (io.ReadCloser, error)
 	// Repair starts replacing lost objects with copies from other nodes. It does not block.
 	Repair()
 	// DeleteCopies calls DeleteCopy on the other nodes.
@@ -31,9 +31,9 @@ const confirmedSuffix = ".vouched"
 
 func (s *Service) clustered() bool { return s.Peers != nil && s.Peers.Clustered() }
 
-// has reports whether this node has the first length committed bytes of an upload.
-func (s *Service) has(name string, length uint64) bool {
-	if info, err := os.Stat(s.uploadPath(name)); err != nil || uint64(info.Size()) < length {
+// has reports whether this node has the first length committed bytes of an upload, which take fileBytes.
+func (s *Service) has(name string, length uint64, fileBytes int64) bool {
+	if info, err := os.Stat(s.uploadPath(name)); err != nil || info.Size() < fileBytes {
 		return false
 	}
 	return !s.clustered() || s.confirmedBytes(name) >= length
@@ -82,12 +82,12 @@ func validName(name string) bool {
 }
 
 // OpenUpload opens an unfinished upload for a peer. It returns objects.ErrNotFound if this node has fewer
-// than length committed bytes.
-func (s *Service) OpenUpload(name string, length uint64) (*os.File, error) {
+// than length committed bytes. The file is not decrypted.
+func (s *Service) OpenUpload(name string, length uint64, fileBytes int64) (*os.File, error) {
 	if !validName(name) {
 		return nil, objects.ErrName
 	}
-	if !s.has(name, length) {
+	if !s.has(name, length, fileBytes) {
 		return nil, objects.ErrNotFound
 	}
 	return os.Open(s.uploadPath(name))
@@ -107,7 +107,7 @@ func (u *upload) adopt() (err error) {
 	if u.Peers == nil {
 		return objects.ErrNotFound
 	}
-	body, err := u.Peers.Upload(u.preempted, u.name, int64(u.durable))
+	body, err := u.Peers.Upload(u.preempted, u.name, u.durable, u.fileBytes())
 	if err != nil {
 		return err
 	}
@@ -122,7 +122,7 @@ func (u *upload) adopt() (err error) {
 	if err != nil {
 		return err
 	}
-	_, err = io.CopyN(f, body, int64(u.durable))
+	_, err = io.CopyN(f, body, u.fileBytes())
 	if err := errors.Join(err, f.Sync(), f.Close(), keyfile.SyncFolder(u.Dir)); err != nil {
 		return err
 	}

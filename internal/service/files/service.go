@@ -5,6 +5,7 @@
 //	download   Files.Locate ▶ read, rechecking access twice a second    (download.go)
 //	consumers  delete discarded objects; call a tenant's scanner        (consumers.go, scan.go)
 //	check      compare the store with the rows                          (check.go, losses.go)
+//	convert    encrypt the objects that were stored as plaintext        (convert.go)
 //
 // An incomplete upload is a local file, and its row records the durable offset. Clients use tus
 // (http_upload.go), HTTP ranges (http_download.go), and links if they cannot send a token (http_link.go).
@@ -59,6 +60,7 @@ type Deps struct {
 	Metrics      prometheus.Registerer
 
 	UploadStallTimeout time.Duration // see Config
+	EncryptAtRest      bool          // whether new files get a key
 }
 
 // Service handles the upload, storage and download of files.
@@ -152,6 +154,8 @@ func (s *Service) recordStoreResult(err error) error {
 		return nil
 	case s.group.Context().Err() != nil:
 		return entity.ErrServerStopping
+	case errors.Is(err, ErrDiskFull):
+		return ErrDiskFull
 	case isFull(err):
 		return s.metrics.problem(diskFull, ErrDiskFull)
 	}

@@ -13,6 +13,7 @@ import (
 	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/storage/keyfile"
+	"kith/storage/objects"
 )
 
 // checkpointBytes is how often a long upload is synced. It limits both the data lost in a crash and the
@@ -103,7 +104,8 @@ type upload struct {
 	name    string // object name
 	row     *pb.OwnFile
 	durable uint64
-	file    *os.File
+	key     objects.Key
+	file    *objects.Draft
 	deleted bool // set by refuse
 
 	preempted context.Context // canceled when another request wants the lock
@@ -125,12 +127,18 @@ func (s *Service) lockUpload(who entity.Caller, record uploadRow) (*upload, erro
 		u.release()
 		return nil, err
 	}
-	u.row, u.durable = found.File, found.File.Received
-	if u.row.State == pb.OwnFile_UPLOADING && u.durable > 0 && !s.has(u.name, u.durable) && u.adopt() != nil {
+	u.row, u.durable, u.key = found.File, found.File.Received, found.File.Key
+	if len(u.key) == 0 && u.durable == 0 && u.row.Promised == "" {
+		u.key = s.newKey() // The first progress report commits it, before anything depends on it.
+	}
+	if u.row.State == pb.OwnFile_UPLOADING && u.durable > 0 && !s.has(u.name, u.durable, u.fileBytes()) && u.adopt() != nil {
 		u.durable = 0 // The data is gone, as after a restore, so start over.
 	}
 	return u, nil
 }
+
+// fileBytes returns the size of the file that holds the durable bytes.
+func (u *upload) fileBytes() int64 { return u.key.DraftBytes(int64(u.durable)) }
 
 func (u *upload) state() Upload {
 	if u.durable == u.row.Length {
@@ -140,25 +148,26 @@ func (u *upload) state() Upload {
 }
 
 func (u *upload) write(p Chunk) (err error) {
-	if err := u.requireDiskSpace(u.row.Length - u.durable); err != nil {
+	needed := u.row.Length - u.durable
+	if len(u.key) > 0 {
+		needed += u.row.Length // The object is a copy of the upload.
+	}
+	if err := u.requireDiskSpace(needed); err != nil {
 		return err
 	}
 	if u.durable < u.row.Received { // Reset the stored offset first, or new bytes could be mistaken for the lost ones.
-		if err := u.record.progress(0, nil); err != nil {
+		if err := u.record.progress(0, u.key, nil); err != nil {
 			return err
 		}
 	}
 	if err := u.confirm(u.durable); err != nil {
 		return u.recordStoreResult(err)
 	}
-	if u.file, err = os.OpenFile(u.uploadPath(u.name), os.O_CREATE|os.O_RDWR, 0o600); err != nil {
+	// After a crash, any bytes beyond the durable offset may be garbage.
+	if u.file, err = objects.OpenDraft(u.uploadPath(u.name), u.key, int64(u.durable)); err != nil {
 		return u.recordStoreResult(err)
 	}
 	defer u.file.Close() //nolint:errcheck // Committed bytes are already synced.
-	// After a crash, any bytes beyond the durable offset may be garbage.
-	if err := u.file.Truncate(int64(u.durable)); err != nil {
-		return u.recordStoreResult(err)
-	}
 	end, err := u.receive(p)
 	switch {
 	case p.Hash != nil && err != nil:
@@ -253,7 +262,7 @@ func (u *upload) checkpoint(end uint64) error {
 	if err := u.requireOwnership(); err != nil {
 		return err
 	}
-	if err := u.record.progress(end, nil); err != nil {
+	if err := u.record.progress(end, u.key, nil); err != nil {
 		return err
 	}
 	u.durable = end

@@ -3,13 +3,14 @@ package files
 import (
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/storage/objects"
 )
 
 // An uploadRow is the row that records an upload's progress: an ownedUpload or an encryptedFile.
 type uploadRow interface {
 	read() (*pb.UploadResponse, error)
-	// progress records the durable bytes and, unless hash is nil, the SHA-256 that the object must have.
-	progress(received uint64, hash []byte) error
+	// progress records the durable bytes, their key and, unless hash is nil, the SHA-256 that the object must have.
+	progress(received uint64, key objects.Key, hash []byte) error
 	finish(facts *pb.FileMetadata, hash []byte) error
 	// cancel deletes an upload that cannot be completed.
 	cancel() error
@@ -26,8 +27,8 @@ func (o ownedUpload) read() (*pb.UploadResponse, error) {
 	return call[*pb.UploadResponse](o.service, o.owner, &pb.UploadRequest{Ref: o.ref})
 }
 
-func (o ownedUpload) progress(received uint64, hash []byte) error {
-	_, err := call[*pb.FileProgressResponse](o.service, o.owner, &pb.FileProgressRequest{Ref: o.ref, Received: received, Hash: hash})
+func (o ownedUpload) progress(received uint64, key objects.Key, hash []byte) error {
+	_, err := call[*pb.FileProgressResponse](o.service, o.owner, &pb.FileProgressRequest{Ref: o.ref, Received: received, Key: key, Hash: hash})
 	return err
 }
 
