@@ -1153,7 +1153,7 @@ type FileProgressRequest struct {
 	// The SHA-256 of the object that is about to be stored. Every attempt to complete this upload must
 	// report the same hash.
 	Hash          []byte `protobuf:"bytes,3,opt,name=hash,proto3" json:"hash,omitempty"`
-	Key           []byte `protobuf:"bytes,4,opt,name=key,proto3" json:"key,omitempty"` // If set, the request only proposes a key. An upload with a key or data ignores it.
+	Key           []byte `protobuf:"bytes,4,opt,name=key,proto3" json:"key,omitempty"` // The key of the received bytes. It must be the same in every report.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
