@@ -10,7 +10,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -162,9 +161,7 @@ func (c *Child) reach(where, data string) error {
 // Tokens returns a Server.Token function that signs with the bench tenant's key from a data directory.
 // It finds the key holders in the environment and in settings, which have the form KEY=VALUE.
 func Tokens(data string, settings ...string) (func(user string) (string, error), error) {
-	settings = slices.DeleteFunc(slices.Clone(settings), func(s string) bool { return !strings.HasPrefix(s, "encryption.") })
-	environ := slices.DeleteFunc(os.Environ(), func(s string) bool { return strings.HasPrefix(s, config.EnvPrefix+"TENANTS__") })
-	cfg, err := config.Load(config.Flags{DataDir: data, Set: settings}, environ)
+	cfg, err := config.Load(config.Flags{DataDir: data, Set: append(SpawnedSettings(), settings...)}, os.Environ())
 	if err == nil {
 		err = cfg.Unlock(context.Background())
 	}

@@ -102,10 +102,11 @@ func (c *DevCmd) run(cfg config.Config) (err error) {
 		if cfg.Backup.Dir, err = cfg.BackupDir(); err != nil { // Keep backups outside the temporary directory.
 			return err
 		}
+		permanent := cfg.DataDir
 		if cfg.DataDir, err = os.MkdirTemp("", "kith-dev-"); err != nil {
 			return fmt.Errorf("create data directory: %w", err)
 		}
-		defer func() { err = errors.Join(err, os.RemoveAll(cfg.DataDir)) }()
+		defer func() { err = errors.Join(err, keepBackupKey(os.Stdout, cfg, permanent), os.RemoveAll(cfg.DataDir)) }()
 	}
 	if err := c.resolveModel(); err != nil {
 		return err

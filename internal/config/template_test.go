@@ -23,7 +23,7 @@ var rewrite = flag.Bool("rewrite", false, "write template.toml from the comments
 var configSources = []string{
 	"config.go", "../../gateway/certs/config.go", "../service/files/config.go", "../../gateway/httpapi/config.go", "../outbound/webhook.go",
 	"../service/signin/config.go", "../service/translate/config.go", "../service/assistants/config.go", "../llm/moderation/config.go",
-	"../service/premium/config.go",
+	"../service/premium/config.go", "../../storage/keyring/config.go",
 	"../llm/client.go", "../../storage/objects/s3.go", "../../actors/cluster/settings.go", "../backup/config.go", "../../gateway/httpapi/tiles.go",
 }
 
@@ -82,6 +82,11 @@ func template(t *testing.T) string {
 #     [assistants.ask]
 #     url = "http://127.0.0.1:11434/v1"
 #     model = "llama3.2"
+#
+# To keep the encryption key off the data disk (see /docs/encryption-at-rest):
+#
+#     [encryption.holders.main]
+#     file = "/etc/kith/encryption.key"
 #
 # Write durations as "30s", "5m", "24h" or "30d", or "unlimited" where allowed.
 # Settings that end in _bytes accept a number or a size such as "256MiB".

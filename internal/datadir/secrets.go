@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"kith/storage"
 	"kith/storage/keyfile"
 	"kith/storage/keyring"
 )
@@ -16,7 +15,7 @@ import (
 // secretPaths lists the secrets other than signing keys: the cluster key, ACME accounts and ACME certificates.
 var secretPaths = []string{"cluster/member.json", Certificates + "/acme", Certificates + "/certificates"}
 
-// SigningKeys returns the paths of the token signing keys and the master key in a data directory or backup.
+// SigningKeys returns the paths of the token signing keys and the master key in a data directory.
 // It recognizes them by their fingerprint or their encryption, because the same directory can contain a key
 // holder's file, which must never be copied or encrypted.
 func SigningKeys(dir string) ([]string, error) {
@@ -36,22 +35,6 @@ func Secrets(dir string) ([]string, error) {
 		all, err = append(all, paths...), errors.Join(err, listErr)
 	}
 	return all, err
-}
-
-// CopySigningKeys copies SigningKeys between data directories or backups, and encrypts them with to.Keys. It
-// never overwrites a key.
-func CopySigningKeys(from, to storage.Location) error {
-	paths, err := SigningKeys(from.Dir)
-	for _, path := range paths {
-		text, err := from.Keys.ReadSecret(path)
-		if err == nil {
-			err = to.Keys.MakeSecret(filepath.Join(to.Dir, Keys, filepath.Base(path)), text)
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return err
 }
 
 // ResealSecrets rewrites all Secrets with the active key of to. Each may be plain, or encrypted with either

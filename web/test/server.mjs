@@ -1,13 +1,14 @@
 // The built server on a free port, with a store of its own.
 
 import { execFileSync, spawn } from 'node:child_process';
-import { createPrivateKey, sign } from 'node:crypto';
-import { cp, mkdtemp, readdir, readFile, rename, rm } from 'node:fs/promises';
+import { sign } from 'node:crypto';
+import { cp, mkdtemp, readdir, rename, rm } from 'node:fs/promises';
 import { Agent, request } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
+import { readSigningKey } from './keyring.mjs';
 
 export const binary = process.env.SERVER_BINARY ?? fileURLToPath(new URL('../../bin/kith', import.meta.url));
 
@@ -32,7 +33,7 @@ export class Server {
     const ready = JSON.parse(await server.#says(/^{.*/));
     server.port = Number(new URL(ready.http).port);
     server.internal = new URL(ready.internal).host;
-    server.key = createPrivateKey(await readFile(join(server.dir, 'data/keys/demo.key')));
+    server.key = await readSigningKey(join(server.dir, 'data'));
     return server;
   }
 
@@ -43,15 +44,8 @@ export class Server {
     server.port = Number(await server.#says(/(?<=HTTP .*:)\d+$/));
     server.internal = await internal;
     server.tokenTtl *= clock;
-    server.key = createPrivateKey(
-      await readFile(
-        join(
-          server.dir,
-          (await readdir(server.dir)).find((name) => name.startsWith('kith-dev')),
-          'keys/demo.key',
-        ),
-      ),
-    );
+    const data = (await readdir(server.dir)).find((name) => name.startsWith('kith-dev'));
+    server.key = await readSigningKey(join(server.dir, data));
     return server;
   }
 
