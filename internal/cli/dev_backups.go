@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"kith/internal/backup"
 	"kith/internal/config"
 	"kith/internal/datadir"
 	"kith/storage/keyfile"
@@ -21,7 +22,7 @@ func keepBackupKey(out io.Writer, temporary config.Config, permanent string) err
 	}
 	backups, _ := os.ReadDir(temporary.Backup.Dir) // The directory usually does not exist.
 	for _, b := range backups {
-		if _, err := keyring.Open(context.Background(), filepath.Join(temporary.Backup.Dir, b.Name(), "meta"), temporary.KeyHolders()); err == nil {
+		if _, err := keyring.Open(context.Background(), filepath.Join(temporary.Backup.Dir, b.Name(), backup.MetaDir), temporary.KeyHolders()); err == nil {
 			path := filepath.Join(permanent, datadir.Keys, filepath.Base(temporary.DataDir)+datadir.EncryptionKeyFile)
 			fmt.Fprintf(out, "To restore a backup of this run, pass --key-file %s\n", path)
 			return keyfile.Make(path, key)
