@@ -124,6 +124,7 @@ func (s *site) chapters() []chapter {
 			guide("tenants", "Create, change, suspend and delete tenants without a restart."),
 			guide("staff", "Give users staff roles, and read and verify the audit log."),
 			guide("backups", "Schedule, test and restore backups."),
+			guide("encryption-at-rest", "Save your key, split it among key holders, and rotate it."),
 			guide("regions", "Keep data in one region, and disclose transfers out of it."),
 			guide("cluster", "Add nodes, upgrade without downtime, and recover from failures."),
 		}},

@@ -37,7 +37,7 @@ type AuditFlags struct {
 	AdminFlags
 
 	Tenant string `placeholder:"NAME" xor:"log" help:"The log's tenant. Default: the only configured tenant."`
-	Server bool   `xor:"log" help:"Use the server's log, which records changes to tenants and access to several tenants at once."`
+	Server bool   `xor:"log" help:"Use the server's log, which records changes to tenants and encryption keys, and access to several tenants at once."`
 	JSON   bool   `name:"json" help:"Print the result as one line of JSON."`
 }
 

@@ -36,6 +36,7 @@ type commandLine struct {
 	Export      ExportCmd      `cmd:"" help:"Export a user's data to a ZIP file."`
 	Backup      BackupsCmd     `cmd:"" help:"Create, list and delete backups."`
 	Restore     RestoreCmd     `cmd:"" help:"Restore a backup into a new data directory."`
+	Encryption  EncryptionCmd  `cmd:"" help:"Inspect encryption at rest, and change its keys."`
 	Cluster     ClusterCmd     `cmd:"" help:"Add, inspect and remove cluster nodes."`
 	Files       FilesCmd       `cmd:"" help:"Check file storage for missing and orphaned objects."`
 	Search      SearchCmd      `cmd:"" help:"Inspect or rebuild the search index."`

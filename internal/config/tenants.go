@@ -56,6 +56,9 @@ func (c Config) WithTenant(name string, t Tenant) Config {
 // A PolicyLoader builds tenants' policies. It reads each terms directory and area map once, and shares
 // them between tenants. The zero value is ready for use. It is not safe for concurrent use.
 type PolicyLoader struct {
+	// AtRest, if not nil, returns the encryption at rest that the terms disclose.
+	AtRest func() legal.AtRest
+
 	terms map[string]*policy.Terms
 	areas map[string]*geo.Map
 }
@@ -80,7 +83,7 @@ func (l *PolicyLoader) Load(c Config, name string) (_ *Tenant, err error) {
 		}
 		t.Policy.Areas = l.areas[t.Areas]
 	}
-	t.Policy.Terms, t.Policy.RunBy, t.Policy.ClockSpeed = legal.WithPolicy(l.terms[t.Terms], &t.Policy), t.RunBy, c.ClockSpeed
+	t.Policy.Terms, t.Policy.RunBy, t.Policy.ClockSpeed = legal.WithPolicy(l.terms[t.Terms], &t.Policy, l.AtRest), t.RunBy, c.ClockSpeed
 	t.Policy.Push, t.Policy.Assistants, t.Policy.Recipients = t.Push.Offer(), c.assistantsOf(name), c.recipientsOf(name)
 	t.Policy.FakePayments = c.Payments.FakeURL != ""
 	t.Policy.Calendar = t.Calendar.load()

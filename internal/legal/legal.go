@@ -60,20 +60,24 @@ func Load(folder string, pol *policy.Policy) (*policy.Terms, error) {
 }
 
 // WithPolicy returns terms for another tenant. It shares the texts, and builds the tenant's data inventory
-// when a user first reads it.
-func WithPolicy(terms *policy.Terms, pol *policy.Policy) *policy.Terms {
+// when a user first reads it. If atRest is not nil, the inventory ends with the server's current encryption
+// at rest, which can change while the server runs.
+func WithPolicy(terms *policy.Terms, pol *policy.Policy, atRest func() AtRest) *policy.Terms {
 	versions := slices.Clone(*terms)
 	for i, v := range versions {
 		versions[i].Texts = nil
 		for _, t := range v.Texts {
-			versions[i].Texts = append(versions[i].Texts, textFor(t, pol))
+			versions[i].Texts = append(versions[i].Texts, textFor(t, pol, atRest))
 		}
 	}
 	return &versions
 }
 
-func textFor(t policy.TermsText, pol *policy.Policy) policy.TermsText {
+func textFor(t policy.TermsText, pol *policy.Policy, atRest func() AtRest) policy.TermsText {
 	t.Inventory = sync.OnceValue(func() string { return DataInventory(t.Language, pol) })
+	if inventory := t.Inventory; atRest != nil {
+		t.Inventory = func() string { return inventory() + "\n\n" + atRest().notice(Translator(t.Language)) }
+	}
 	return t
 }
 
@@ -122,7 +126,7 @@ func readVersion(files fs.FS, folder string, pol *policy.Policy) (v policy.Terms
 			return v, err
 		}
 		language := strings.TrimSuffix(path.Base(name), ".md")
-		t := textFor(policy.TermsText{Language: language, Text: strings.TrimSpace(string(text))}, pol)
+		t := textFor(policy.TermsText{Language: language, Text: strings.TrimSpace(string(text))}, pol, nil)
 		if whole := t.Markdown(); len(whole) > maxTextBytes || strings.Count(whole, "\n\n") >= maxParagraphs {
 			return v, fmt.Errorf("%s is too long: the limit is %d KiB and %d paragraphs", name, maxTextBytes>>10, maxParagraphs)
 		}

@@ -24,6 +24,23 @@ groups:
         labels: {severity: critical}
         annotations: {summary: "Parts of the store cannot be read. Stop the server and run kith verify."}
 
+      - alert: KithKeyHolderDown
+        expr: kith_encryption_holder_up == 0
+        for: 15m
+        labels: {severity: warning}
+        annotations: {summary: "The key holder {{ $labels.holder }} is unavailable. Run kith encryption status."}
+
+      - alert: KithTooFewKeyHolders
+        expr: kith_encryption_spare_holders < 0
+        labels: {severity: critical}
+        annotations: {summary: "{{ $labels.instance }} could not unlock its data after a restart. Keep it running, and run kith encryption status."}
+
+      - alert: KithKeyRotationStuck
+        expr: kith_encryption_data_keys > 1
+        for: 1d
+        labels: {severity: warning}
+        annotations: {summary: "A key rotation has not finished after a day. Run kith encryption status."}
+
       - alert: KithBackupOverdue
         expr: kith_backup_overdue_seconds > 2 * 3600
         for: 5m

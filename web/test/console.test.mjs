@@ -130,6 +130,7 @@ inConsole('each page of the console has no barriers, and its curl works', async 
     log: 'Warnings and errors',
     audit: 'user.list',
     configuration: '(not shown)',
+    encryption: '1 available, 1 required',
   };
   for (const [i, [path, text]] of Object.entries(pages).entries()) {
     await page.emulateMedia({ colorScheme: i % 2 ? 'dark' : 'light' });

@@ -12,6 +12,7 @@ import { Cluster } from './cluster.tsx';
 import { Conversation, Conversations, Live } from './conversations.tsx';
 import { DeadLetters, Mailbox, Webhooks } from './deliveries.tsx';
 import { Diagnostics } from './diagnostics.tsx';
+import { Encryption } from './encryption.tsx';
 import { formatDuration, report, type Report } from './metrics.ts';
 import { Overview, span } from './overview.tsx';
 import { Overlays, confirmation } from './components.tsx';
@@ -44,6 +45,7 @@ const places: NavItem[] = [
   { path: 'storage', name: 'Storage', icon: 'store', All: Storage },
   { path: 'cluster', name: 'Cluster', icon: 'globe', All: Cluster },
   { path: 'backups', name: 'Backups', icon: 'box', All: Backups },
+  { path: 'encryption', name: 'Encryption', icon: 'lock', All: Encryption },
   { path: 'log', name: 'Logs', icon: 'file', All: Log },
   { path: 'audit', name: 'Audit log', icon: 'eye', All: AuditLog },
   { path: 'configuration', name: 'Configuration', icon: 'settings', All: Configuration },
