@@ -4,7 +4,8 @@ import "time"
 
 // An EncryptionRequest is the body of POST /admin/encryption.
 type EncryptionRequest struct {
-	Probe bool `json:"probe"` // check the key holders now, instead of reporting the last check
+	Probe      bool `json:"probe"`       // check the key holders now, instead of reporting the last check
+	CountFiles bool `json:"count_files"` // count unencrypted uploaded files, which scans the store
 }
 
 // An EncryptionStatus describes one node's encryption at rest. It contains no key material.
@@ -17,6 +18,10 @@ type EncryptionStatus struct {
 	CheckedAt  time.Time   `json:"checked_at,omitzero"`
 	Keys       []DataKey   `json:"keys"`
 
+	// Uploaded files that are not encrypted. They are counted only on request.
+	PlaintextFiles uint64 `json:"plaintext_files,omitempty"`
+	PlaintextBytes uint64 `json:"plaintext_bytes,omitempty"`
+
 	Rotating      bool   `json:"rotating"`
 	RotationError string `json:"rotation_error,omitempty"` // why the last attempt failed; the server retries
 	KeyReminder   string `json:"key_reminder,omitempty"`   // set until a backup is verified with a saved key
@@ -28,8 +33,12 @@ type KeyHolder struct {
 	Type       string `json:"type"`     // file, transit or command
 	Location   string `json:"location"` // a path, URL or program name
 	OnDataDisk bool   `json:"on_data_disk"`
+	Offline    bool   `json:"offline"`         // the holder is expected to be absent
 	Error      string `json:"error,omitempty"` // empty if the holder is available
 }
+
+// IsFailing reports whether the holder is unexpectedly unavailable.
+func (h KeyHolder) IsFailing() bool { return h.Error != "" && !h.Offline }
 
 // A DataKey lists the bytes that are encrypted with one data key.
 type DataKey struct {

@@ -42,7 +42,7 @@ func (c *EncryptionStatusCmd) Run() error { return c.Execute(os.Stdout) }
 
 // Execute is like Run, but takes its inputs and outputs as arguments.
 func (c *EncryptionStatusCmd) Execute(out io.Writer) error {
-	status, err := c.request("", httpapi.EncryptionRequest{Probe: true})
+	status, err := c.request("", httpapi.EncryptionRequest{Probe: true, CountFiles: true})
 	if err == nil {
 		err = c.print(out, "", status)
 	}
@@ -160,8 +160,10 @@ func (f *EncryptionFlags) print(out io.Writer, headline string, s httpapi.Encryp
 	var warnings []string
 	holdersErr := printTable(out, s.Holders, "", "NAME\tSTATUS\tTYPE\tLOCATION", func(h httpapi.KeyHolder) []string {
 		state := "available"
-		if h.Error != "" {
+		if h.IsFailing() {
 			state, warnings = "unavailable", append(warnings, h.Name+": "+h.Error)
+		} else if h.Error != "" {
+			state = "offline"
 		}
 		if h.OnDataDisk {
 			h.Location += " (secret on the data disk)"
@@ -176,6 +178,9 @@ func (f *EncryptionFlags) print(out io.Writer, headline string, s httpapi.Encryp
 		}
 		return []string{k.ID, state, inMiB(k.Store), inMiB(k.Index), inMiB(k.RaftLog)}
 	})
+	if s.PlaintextFiles > 0 {
+		warnings = append(warnings, fmt.Sprintf("Uploaded files that are not encrypted: %d (%s). Run kith files check --encrypt.", s.PlaintextFiles, inMiB(int64(s.PlaintextBytes))))
+	}
 	if s.RotationError != "" {
 		warnings = append(warnings, "The rotation failed, and will be retried: "+s.RotationError)
 	}

@@ -1,6 +1,9 @@
 package legal
 
-import "fmt"
+import (
+	"fmt"
+	"sync"
+)
 
 // A Protection is a level of encryption at rest.
 type Protection string
@@ -28,9 +31,16 @@ var atRestNotices = map[Protection]string{
 		"A copy of the data or a backup can’t be read without at least %d of the %d parts.",
 }
 
+// translators caches the result of Translator by language, because notice runs for every request.
+var translators sync.Map
+
 // notice returns the privacy text's paragraph about encryption at rest.
-func (a AtRest) notice(translate func(string) string) string {
-	text := translate(atRestNotices[a.Protection])
+func (a AtRest) notice(language string) string {
+	translate, ok := translators.Load(language)
+	if !ok {
+		translate, _ = translators.LoadOrStore(language, Translator(language))
+	}
+	text := translate.(func(string) string)(atRestNotices[a.Protection])
 	if a.Protection == KeySplit {
 		return fmt.Sprintf(text, a.Threshold, a.Holders)
 	}

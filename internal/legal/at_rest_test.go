@@ -13,7 +13,7 @@ func TestAtRest_EachProtectionHasItsOwnTextInEveryLanguage(t *testing.T) {
 	current, seen := AtRest{Threshold: 2, Holders: 3}, map[string]bool{}
 	for _, text := range (*WithPolicy(terms, policyFor(t), func() AtRest { return current }))[0].Texts {
 		for current.Protection = range atRestNotices {
-			notice := current.notice(Translator(text.Language))
+			notice := current.notice(text.Language)
 			if seen[notice] || strings.Contains(notice, "%") || !strings.Contains(text.Markdown(), notice) {
 				t.Errorf("%s in %s: %q is untranslated, malformed or missing from the terms", current.Protection, text.Language, notice)
 			}

@@ -76,7 +76,7 @@ func WithPolicy(terms *policy.Terms, pol *policy.Policy, atRest func() AtRest) *
 func textFor(t policy.TermsText, pol *policy.Policy, atRest func() AtRest) policy.TermsText {
 	t.Inventory = sync.OnceValue(func() string { return DataInventory(t.Language, pol) })
 	if inventory := t.Inventory; atRest != nil {
-		t.Inventory = func() string { return inventory() + "\n\n" + atRest().notice(Translator(t.Language)) }
+		t.Inventory = func() string { return inventory() + "\n\n" + atRest().notice(t.Language) }
 	}
 	return t
 }

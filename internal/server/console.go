@@ -36,6 +36,7 @@ func (n *Node) openConsole(socket string) httpapi.Console {
 	maps.Copy(handlers, Operator{n}.auditHandlers())
 	maps.Copy(handlers, Operator{n}.staffHandlers())
 	maps.Copy(handlers, Operator{n}.botHandlers())
+	maps.Copy(handlers, Operator{n}.encryptionHandlers())
 	return httpapi.Console{Files: web.Console(), Handlers: handlers, Now: monotonicNow}
 }
 
@@ -46,6 +47,7 @@ func (n *Node) Notices() (all []monitor.Notice) {
 			all = append(all, monitor.Notice{What: "Health check “" + check.Name + "” is failing", Why: "Error: " + err.Error() + ".", Page: "log"})
 		}
 	}
+	all = append(all, n.encryptionNotices()...)
 	all = append(all, n.backupNotices()...)
 	if n.ReloadFailed.Load() {
 		all = append(all, monitor.Notice{What: "Some changed settings are not in effect", Why: "The last reload (SIGHUP) failed to apply " +
@@ -79,6 +81,7 @@ func withListedTenants(c config.Config) config.Config {
 // settings returns each setting's current value, along with any change that requires a restart.
 func (n *Node) settings() (all []console.Setting) {
 	first, latest := withListedTenants(n.Config), withListedTenants(*n.shown.Load())
+	latest.Encryption = n.keyConfig().Encryption
 	var profiles []string
 	for name, t := range first.Tenants {
 		profiles = append(profiles, "tenants."+name+".profile="+t.Profile)

@@ -7,7 +7,7 @@ var (
 	errAuditNotVerified = entity.DefineError(entity.Conflict, "audit_not_verified",
 		"verification failed: {problem}")
 	errBackupInProgress = entity.DefineError(entity.Conflict, "backup_in_progress",
-		"another backup is in progress; try again when it finishes")
+		"another backup or a key change is in progress; try again when it finishes")
 	errBackupPathNotAllowed = entity.DefineError(entity.Denied, "backup_path_not_allowed",
 		"backups are only written to {destination}; use a name without a path, or change backup.dir or backup.s3")
 	errInvalidBackupName = entity.DefineError(entity.Invalid, "invalid_backup_name",
@@ -38,6 +38,10 @@ var (
 		"unknown scope \"{scope}\"; choose read, write, users, sign_in, system or moderate")
 	errRehearsalIsolated = entity.DefineError(entity.Unsupported, "rehearsal_isolated",
 		"a rehearsal cannot contact external servers")
+	errStoreNotEncrypted = entity.DefineError(entity.Conflict, "store_not_encrypted",
+		"this server's data is not encrypted; to encrypt it, restore a backup with kith restore --encrypt")
+	errRewrapFailed = entity.DefineError(entity.Conflict, "rewrap_failed",
+		"the keyring could not be rewrapped: {problem}")
 	errSearchIndexDisabled = entity.DefineError(entity.Conflict, "search_index_disabled",
 		"this server has no search index, because search = false is set or the disk was full at startup")
 	errTenantDeletionNotRecorded = entity.DefineError(entity.Overloaded, "tenant_deletion_not_recorded",

@@ -118,6 +118,8 @@ type Node struct {
 	checking       sync.Mutex // held during a file check
 	Erasures       *erasureList
 	purger         *purger
+	holders        holderState
+	rotation       rotationState
 	personal       sync.Map // numbers of the tenants whose user IDs look like personal data
 
 	// Cluster state.

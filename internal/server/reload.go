@@ -269,6 +269,8 @@ func settingsNeedingRestart(old, new config.Config) []string {
 func reloadable(old, new config.Config, key []string) bool {
 	switch key[0] {
 	case "tenants":
+	case "encryption":
+		return true // A rewrap applies it. After only a restart, the keyring would stay locked.
 	case "tls":
 		return old.TLS.Set() == new.TLS.Set()
 	default:

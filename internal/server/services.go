@@ -57,6 +57,8 @@ func (n *Node) listServices(clockRight bool) []service {
 	return []service{
 		{Open: n.openStore, Stop: n.closeStore, StopAt: stopStores},
 		{Open: n.openIndex, Stop: n.closeIndex, StopAt: stopStores},
+		{Open: n.openHolders, Run: n.runHolderProbes, Reload: n.reloadHolders},
+		n.rotationService(),
 		{Open: n.openSessions},
 		{Open: n.openCluster, Run: n.syncWithPeers, Stop: infallible(func() { n.Host.Leave() }), StopAt: stopLeadership},
 		{Stop: infallible(n.outbound.Close)},

@@ -39,6 +39,8 @@ type HolderConfig struct {
 	// Command is a program and its arguments. It is run with "wrap" or "unwrap" appended, and must encrypt or
 	// decrypt binary data from standard input to standard output within 20 seconds.
 	Command []string `toml:"command"`
+	// Offline marks a holder that is normally absent, such as a key in a safe. Its absence raises no alert.
+	Offline bool `toml:"offline"`
 }
 
 // Validate returns one line for each invalid setting.

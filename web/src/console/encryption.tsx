@@ -17,7 +17,7 @@ interface Status {
   threshold: number;
   available: number;
   checked_at?: string;
-  holders: { name: string; type: string; location: string; on_data_disk: boolean; error?: string }[];
+  holders: { name: string; type: string; location: string; on_data_disk: boolean; offline: boolean; error?: string }[];
   keys: { id: string; active: boolean; store_bytes: number; index_bytes: number; raft_log_bytes: number }[];
   rotating: boolean;
   key_reminder?: string;
@@ -67,7 +67,7 @@ const KeyHolders = ({ holders, check }: { holders: Status['holders']; check: () 
       none={['key', 'No key holders.']}
       columns={[
         ['Name', (h) => h.name],
-        ['Status', (h) => warnIf(h.error, h.error ? 'Unavailable' : 'Available')],
+        ['Status', (h) => h.error ? warnIf(!h.offline, h.offline ? 'Offline' : 'Unavailable') : 'Available'],
         ['Type', (h) => h.type],
         [
           'Location',
@@ -75,7 +75,6 @@ const KeyHolders = ({ holders, check }: { holders: Status['holders']; check: () 
             <>
               <code>{h.location}</code>
               {h.on_data_disk && <p class="small soft">Its secret is on the data disk.</p>}
-              {h.error && <p class="small soft">{h.error}</p>}
             </>
           ),
           'long',

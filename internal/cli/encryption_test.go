@@ -1,0 +1,230 @@
+package cli
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"kith/gateway/client"
+	"kith/gateway/httpapi"
+	"kith/internal/config"
+	"kith/internal/datadir"
+	"kith/internal/server/servertest"
+	"kith/storage/keyring"
+)
+
+func (s *testServer) encryptionFlags() EncryptionFlags {
+	return EncryptionFlags{AdminFlags: s.adminFlags()}
+}
+
+// scriptHolder returns the configuration of a command holder that first runs a shell command.
+func scriptHolder(name, first string) string {
+	return fmt.Sprintf("[encryption.holders.%s]\ncommand = ['sh', '-c', '%s; if [ $0 = wrap ]; then base64; else base64 -d; fi']\n", name, first)
+}
+
+// configureHolders sets the configuration file that the server rereads, and returns the result.
+func (s *testServer) configureHolders(t *testing.T, text string) config.Config {
+	t.Helper()
+	flags := servertest.Flags(s.Dir, "tenants.demo.profile=bench")
+	flags.File = servertest.ConfigFile(t, text)
+	s.Reread = func() (config.Config, error) { return config.Load(flags, nil) }
+	cfg, err := s.Reread()
+	must(t, err)
+	return cfg
+}
+
+func wantText(t *testing.T, got string, parts ...string) {
+	t.Helper()
+	for _, part := range parts {
+		if !strings.Contains(got, part) {
+			t.Errorf("got %q, want it to contain %q", got, part)
+		}
+	}
+}
+
+func (s *testServer) wantPrivacyText(t *testing.T, part string) {
+	t.Helper()
+	text, err := s.Call("ann", "Terms.Get", "{}")
+	must(t, err)
+	wantText(t, text, part)
+}
+
+func TestEncryptionRewrap_AppliesCurrentConfiguration(t *testing.T) {
+	t.Parallel()
+	s := startServer(t, t.TempDir())
+	rewrap, original := &EncryptionRewrapCmd{s.encryptionFlags()}, s.Config.KeyHolders()
+	s.wantPrivacyText(t, "key on the same disk")
+
+	s.configureHolders(t, scriptHolder("broken", "[ $0 = wrap ] || exit 1"))
+	servertest.WantError(t, "a holder that cannot unwrap", rewrap.Execute(io.Discard), "key holder broken")
+	_, err := keyring.Open(t.Context(), s.Dir, original)
+	must(t, err)
+
+	s.configureHolders(t, scriptHolder("a", ":"))
+	s.Reload()
+	wantText(t, fmt.Sprint(s.Notices()), "Run kith encryption rewrap")
+	s.wantPrivacyText(t, "key on the same disk")
+	must(t, rewrap.Execute(io.Discard))
+	s.wantPrivacyText(t, "keeps the key separately")
+	if notices := fmt.Sprint(s.Notices()); strings.Contains(notices, "restart") || strings.Contains(notices, datadir.EncryptionKeyFile) {
+		t.Errorf("outdated notices after a rewrap: %s", notices)
+	}
+
+	cfg := s.configureHolders(t, "encryption.threshold = 2\n"+scriptHolder("a", ":")+scriptHolder("b", ":")+scriptHolder("c", ":"))
+	wantText(t, outputOf(t, rewrap), "3 available, 2 required")
+	s.wantPrivacyText(t, "2 of the 3 parts")
+	wantText(t, outputOf(t, &AuditListCmd{AuditFlags: AuditFlags{AdminFlags: s.adminFlags(), Server: true}, Limit: 9}), "encryption.rewrap", "2 of a, b, c")
+	s.Close(t)
+	_, err = keyring.Open(t.Context(), s.Dir, original)
+	servertest.WantError(t, "the previous key", err, "cannot unlock")
+	_, err = servertest.Start(t, cfg)
+	must(t, err)
+}
+
+func TestEncryptionStatus_ReportsLostHolders(t *testing.T) {
+	t.Parallel()
+	s, dir, text := startServer(t, t.TempDir()), t.TempDir(), "encryption.threshold = 2\n"
+	for _, name := range []string{"a", "b", "safe"} {
+		keygen := &EncryptionKeygenCmd{Path: filepath.Join(dir, name)}
+		must(t, keygen.Execute(io.Discard))
+		servertest.WantError(t, "a second keygen", keygen.Execute(io.Discard), "already exists")
+		text += fmt.Sprintf("[encryption.holders.%s]\nfile = %q\n", name, keygen.Path)
+	}
+	s.configureHolders(t, text+"offline = true")
+	wantText(t, outputOf(t, &EncryptionRewrapCmd{s.encryptionFlags()}), "the key is on the data disk")
+	status := &EncryptionStatusCmd{s.encryptionFlags()}
+
+	must(t, os.Remove(filepath.Join(dir, "safe")))
+	wantText(t, outputOf(t, status), "2 available", "offline")
+	if notices := fmt.Sprint(s.Notices()); strings.Contains(notices, "available") {
+		t.Errorf("notices about an offline holder: %s", notices)
+	}
+	must(t, os.Remove(filepath.Join(dir, "b")))
+	servertest.WantError(t, "status with one holder", status.Execute(io.Discard), "do not restart")
+	wantText(t, fmt.Sprint(s.Notices()), "Too few key holders", "“b” is unavailable")
+	resp, err := servertest.HTTPClient.Get("http://" + status.Addr + "/metrics")
+	must(t, err)
+	wantText(t, servertest.ReadResponse(t, resp).Text, `holder_up{holder="a"} 1`, `holder_up{holder="b"} 0`, "spare_holders -1")
+}
+
+func TestEncryptionCommands_ExplainUnencryptedStore(t *testing.T) {
+	t.Parallel()
+	s := startServer(t, t.TempDir(), "encryption.enabled=false")
+	s.wantPrivacyText(t, "encrypt the data that it stores. Anyone")
+	s.Upload(t, "ann", "a.txt", "hello")
+	wantText(t, outputOf(t, &EncryptionStatusCmd{EncryptionFlags{s.adminFlags(), true}}), `"protection":"none"`, `"plaintext_files":1`)
+	servertest.WantError(t, "rotate", (&EncryptionRotateCmd{s.encryptionFlags()}).Execute(io.Discard), "kith restore --encrypt")
+	servertest.WantError(t, "rewrap", (&EncryptionRewrapCmd{s.encryptionFlags()}).Execute(io.Discard), "kith restore --encrypt")
+}
+
+func TestEncryptionRotate_KeepsOldKeyAfterFailure(t *testing.T) {
+	t.Parallel()
+	s := startServer(t, t.TempDir())
+	rotate, secret := &EncryptionRotateCmd{s.encryptionFlags()}, filepath.Join(s.Dir, datadir.Keys, "demo.key")
+	must(t, os.Chmod(secret, 0o666)) // The server refuses to read it.
+	servertest.WantError(t, "rotate", rotate.Execute(io.Discard), "demo.key")
+	wantText(t, fmt.Sprint(s.Notices()), "rotation has not finished")
+	during := s.DB.Keys().IDs()
+	must(t, os.Chmod(secret, 0o600))
+	must(t, rotate.Execute(io.Discard))
+	if after := s.DB.Keys().IDs(); len(during) != 2 || len(after) != 1 || after[0] != during[1] {
+		t.Errorf("keys = %v and then %v, want two and then only the second", during, after)
+	}
+	wantText(t, outputOf(t, &AuditListCmd{AuditFlags: AuditFlags{AdminFlags: s.adminFlags(), Server: true}, Limit: 9}), "encryption.rotate")
+}
+
+// A killableServer is `kith serve` in its own process.
+type killableServer struct {
+	EncryptionFlags
+	url  string
+	kill func()
+}
+
+func startKillable(t *testing.T, dir, configFile string) *killableServer {
+	t.Helper()
+	cmd := exec.CommandContext(t.Context(), os.Args[0], "serve", "--json", "--data-dir", dir, "--config", configFile)
+	for _, setting := range servertest.Flags(dir, "tenants.demo.profile=bench").Set {
+		cmd.Args = append(cmd.Args, "--set", setting)
+	}
+	cmd.Env, cmd.Stderr = append(os.Environ(), "RUN_AS_KITH=1"), t.Output()
+	out, err := cmd.StdoutPipe()
+	must(t, err)
+	must(t, cmd.Start())
+	p := &killableServer{kill: func() { _, _ = cmd.Process.Kill(), cmd.Wait() }} // It may have exited already.
+	t.Cleanup(p.kill)
+	var ready struct{ HTTP, Internal string }
+	must(t, json.NewDecoder(out).Decode(&ready))
+	p.url, p.Addr = ready.HTTP, ready.Internal
+	return p
+}
+
+func TestEncryptionRotate_ResumesAfterKill(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
+	t.Parallel()
+	s := startServer(t, t.TempDir())
+	chat, original := s.OpenDirect(t), s.DB.Keys().Active().ID
+	token, err := s.UserToken("ann")
+	must(t, err)
+	want := s.History(t, chat)
+	s.Close(t)
+	// Each round kills the server after more writes. The last round must interrupt a rotation.
+	const rounds, maxRounds = 5, 50
+	for round := 0; round < rounds || len(servertest.Keyring(t, s.Dir).IDs()) == 1; round++ {
+		if round == maxRounds {
+			t.Fatal("no kill interrupted a rotation")
+		}
+		p := startKillable(t, s.Dir, servertest.ConfigFile(t, ""))
+		_, err := p.request("/rotate", struct{}{})
+		must(t, err)
+		for range 4 * (round % rounds) {
+			text := fmt.Sprint("message ", len(want))
+			reply, err := client.Post(t.Context(), p.url, token, "Messages.Send", fmt.Appendf(nil, `{"conversation_id":%s,"content":{"text":{"text":%q}}}`, chat, text))
+			must(t, err)
+			var sent struct{ Seq uint64 }
+			must(t, json.Unmarshal(reply, &sent))
+			want[sent.Seq] = text
+		}
+		p.kill()
+	}
+	p := startKillable(t, s.Dir, servertest.ConfigFile(t, ""))
+	servertest.Eventually(t, "the rotation finishes by itself", func() bool {
+		status, err := p.request("", httpapi.EncryptionRequest{})
+		must(t, err)
+		return len(status.Keys) == 1 && status.Keys[0].ID != original.String()
+	})
+	p.kill()
+	if got := startServer(t, s.Dir).History(t, chat); !maps.Equal(got, want) {
+		t.Errorf("history = %v, want %v", got, want)
+	}
+}
+
+func TestEncryptionRewrap_SurvivesKill(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
+	t.Parallel()
+	// The holder kills the server. Its second call tests the new share, and its third follows the keyring's replacement.
+	for call, holdersAfter := range map[int]string{2: "", 3: scriptHolder("new", ":")} {
+		s := startServer(t, t.TempDir())
+		chat := s.OpenDirect(t)
+		seq := s.SendText(t, "ann", chat, "hello")
+		s.Close(t)
+		file := servertest.ConfigFile(t, "")
+		p := startKillable(t, s.Dir, file)
+		script := fmt.Sprintf("echo >>%s.calls; [ $(wc -l <%[1]s.calls) -ne %d ] || kill -9 $PPID", file, call)
+		must(t, os.WriteFile(file, []byte(scriptHolder("new", script)), 0o600))
+		servertest.WantError(t, "rewrap", (&EncryptionRewrapCmd{p.EncryptionFlags}).Execute(io.Discard), "connect to the server")
+		p.kill()
+		restarted, err := servertest.Start(t, s.configureHolders(t, holdersAfter))
+		must(t, err)
+		wantText(t, restarted.History(t, chat)[seq], "hello")
+	}
+}

@@ -1,0 +1,226 @@
+package server
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"net/url"
+	"os"
+	"reflect"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"kith/gateway/httpapi"
+	"kith/internal/config"
+	"kith/internal/legal"
+	"kith/storage/keyring"
+)
+
+const (
+	// holderProbeInterval is the time between checks of the key holders. A running server does not need
+	// them, so a lost holder would otherwise go unnoticed until the next restart.
+	holderProbeInterval = time.Hour
+	// holderProbeRetry replaces holderProbeInterval after a failure, so that a short outage clears quickly.
+	holderProbeRetry = 5 * time.Minute
+)
+
+// holderState tracks the key holders of a running node.
+type holderState struct {
+	mu sync.Mutex // held during a probe or a rewrap, so that a probe never mixes old holders and new shares
+
+	settings  atomic.Pointer[keyring.Config] // from startup, or from the last rewrap
+	atRest    atomic.Pointer[legal.AtRest]
+	lastProbe atomic.Pointer[holderProbe] // nil until the first probe has finished
+	rewrapDue atomic.Bool                 // the last reload found different holders
+}
+
+// holderProbe is the result of checking all key holders.
+type holderProbe struct {
+	at        time.Time
+	holders   []httpapi.KeyHolder // sorted by name
+	available int
+	spare     int // available minus the threshold
+}
+
+func (n *Node) openHolders() error {
+	n.holders.settings.Store(&n.Config.Encryption)
+	n.holders.atRest.Store(n.assessProtection())
+	n.policies.AtRest = n.atRest
+	if n.DB.Keys() == nil {
+		return nil
+	}
+	return n.Metrics.Register(encryptionCollector{n})
+}
+
+func (n *Node) atRest() legal.AtRest { return *n.holders.atRest.Load() }
+
+// keyConfig returns n.Config with the key holders that are in effect.
+func (n *Node) keyConfig() config.Config {
+	cfg := n.Config
+	cfg.Encryption = *n.holders.settings.Load()
+	return cfg
+}
+
+// holderSettings returns the settings of the holders in effect by name, including the default holder's.
+func (n *Node) holderSettings() map[string]keyring.HolderConfig {
+	if configured := n.holders.settings.Load().Holders; len(configured) > 0 {
+		return configured
+	}
+	return map[string]keyring.HolderConfig{config.DefaultHolder: {File: n.Config.DefaultKeyFile()}}
+}
+
+// assessProtection determines whether the data disk alone unlocks the keyring. It reads only local files.
+func (n *Node) assessProtection() *legal.AtRest {
+	keys := n.DB.Keys()
+	if keys == nil {
+		return &legal.AtRest{Protection: legal.NotEncrypted}
+	}
+	onDisk, usesDefault := 0, false
+	for _, h := range n.holderSettings() {
+		usesDefault = usesDefault || h.File == n.Config.DefaultKeyFile()
+		// The default key is still in every disk snapshot, even if the file has just been lost.
+		if n.isOnDataDisk(h) || h.File == n.Config.DefaultKeyFile() && isMissing(h.File) {
+			onDisk++
+		}
+	}
+	// The operator may have copied the default key to another disk instead of moving it.
+	leftover := keyring.Holders{ByName: map[string]keyring.Holder{"": keyring.FileHolder(n.Config.DefaultKeyFile())}}
+	if !usesDefault && keys.Probe(context.Background(), leftover)[""] == nil {
+		onDisk++
+	}
+	atRest := &legal.AtRest{Protection: legal.KeyElsewhere, Threshold: keys.Threshold(), Holders: len(keys.HolderNames())}
+	if onDisk >= atRest.Threshold {
+		atRest.Protection = legal.KeyOnDisk
+	} else if atRest.Threshold > 1 {
+		atRest.Protection = legal.KeySplit
+	}
+	return atRest
+}
+
+func isMissing(path string) bool {
+	_, err := os.Lstat(path)
+	return os.IsNotExist(err)
+}
+
+// isOnDataDisk reports whether a holder's key or token is on the data directory's file system. A command's
+// credentials are unknown, and are assumed to be elsewhere.
+func (n *Node) isOnDataDisk(h keyring.HolderConfig) bool {
+	var secret, data syscall.Stat_t
+	return syscall.Stat(cmp.Or(h.File, h.TokenFile), &secret) == nil && syscall.Stat(n.Config.DataDir, &data) == nil && secret.Dev == data.Dev
+}
+
+// runHolderProbes checks the key holders at startup and then periodically, until the node stops.
+func (n *Node) runHolderProbes() {
+	for n.DB.Keys() != nil && n.checkRunning() == nil {
+		if n.probeHolders() {
+			n.sleep(holderProbeInterval)
+		} else {
+			n.sleep(holderProbeRetry)
+		}
+	}
+}
+
+// probeHolders asks each holder for its share, and records and logs the result.
+func (n *Node) probeHolders() (healthy bool) {
+	ctx, cancel := n.untilDraining()
+	defer cancel()
+	n.holders.mu.Lock()
+	defer n.holders.mu.Unlock()
+	results := n.DB.Keys().Probe(ctx, n.keyConfig().KeyHolders())
+	if ctx.Err() != nil {
+		return false
+	}
+	probe := &holderProbe{at: time.Now().UTC()}
+	for _, name := range slices.Sorted(maps.Keys(results)) {
+		h := n.describeHolder(name)
+		if err := results[name]; err != nil {
+			h.Error = err.Error()
+		} else {
+			probe.available++
+		}
+		if probe.holders = append(probe.holders, h); h.IsFailing() {
+			n.Log.Warn("key holder is unavailable", "holder", name, "error", h.Error)
+		}
+	}
+	if probe.spare = probe.available - n.DB.Keys().Threshold(); probe.spare < 0 {
+		n.Log.Error("too few key holders are available; do not restart the server, and run kith encryption status", "missing", -probe.spare)
+	}
+	n.holders.atRest.Store(n.assessProtection())
+	n.holders.lastProbe.Store(probe)
+	return !slices.ContainsFunc(probe.holders, httpapi.KeyHolder.IsFailing)
+}
+
+func (n *Node) describeHolder(name string) httpapi.KeyHolder {
+	settings := n.holderSettings()[name]
+	h := httpapi.KeyHolder{Name: name, OnDataDisk: n.isOnDataDisk(settings), Offline: settings.Offline}
+	switch {
+	case settings.File != "":
+		h.Type, h.Location = "file", settings.File
+	case settings.Transit != "":
+		address, _ := url.Parse(settings.Transit) // It was validated.
+		h.Type, h.Location = "transit", address.Redacted()
+	case len(settings.Command) > 0:
+		h.Type, h.Location = "command", settings.Command[0] // The arguments may contain a secret.
+	}
+	return h
+}
+
+// reloadHolders only warns about changed holders, because replacing them must be deliberate.
+func (n *Node) reloadHolders(cfg config.Config) {
+	due := n.DB.Keys() != nil && !reflect.DeepEqual(cfg.Encryption.Build(), n.holders.settings.Load().Build())
+	if n.holders.rewrapDue.Store(due); due {
+		n.Log.Warn("the changed key holders are not in effect; run kith encryption rewrap before you restart the server")
+	}
+}
+
+// rewrap splits a new root key among the holders that are in the configuration file now.
+func (o Operator) rewrap(operator string, _ struct{}) (none httpapi.EncryptionStatus, err error) {
+	if o.DB.Keys() == nil {
+		return none, errStoreNotEncrypted
+	}
+	read, err := o.Reread()
+	if err != nil {
+		return none, errRewrapFailed.With(err)
+	}
+	next := o.Config
+	next.Encryption = read.Encryption
+	holders := next.KeyHolders()
+	detail := fmt.Sprintf("%d of %s", holders.Threshold, strings.Join(slices.Sorted(maps.Keys(holders.ByName)), ", "))
+	if err := o.recordKeyChange(operator, "encryption.rewrap", detail); err != nil {
+		return none, err
+	}
+	if err := o.replaceHolders(next); err != nil {
+		return none, err
+	}
+	o.Log.Info("keyring rewrapped", "holders", detail)
+	o.probeHolders()
+	return o.encryptionStatus()
+}
+
+func (n *Node) replaceHolders(next config.Config) error {
+	ctx, cancel := n.untilDraining()
+	defer cancel()
+	n.backups.running.Lock()
+	defer n.backups.running.Unlock()
+	n.holders.mu.Lock()
+	defer n.holders.mu.Unlock()
+	if err := n.DB.Keys().Rewrap(ctx, next.KeyHolders()); err != nil {
+		return errRewrapFailed.With(err)
+	}
+	n.holders.settings.Store(&next.Encryption)
+	n.holders.rewrapDue.Store(false)
+	return nil
+}
+
+// recordKeyChange writes an audit entry. In a cluster, the entry names the node, because each has its own keyring.
+func (o Operator) recordKeyChange(operator, action, detail string) error {
+	if o.Host.Clustered() {
+		detail += " on node " + o.Console.Server.Name
+	}
+	return o.record(serverLog, httpapi.OperatorAction{Operator: operator, Action: action, Detail: detail})
+}
