@@ -9,8 +9,8 @@ import (
 // LogStore returns the store of the Raft log, or nil on a standalone server. It waits for a bootstrap in
 // progress, so that a key rotation cannot miss a log that has just been created.
 func (n *Node) LogStore() *storage.DB {
-	n.MUTEX.Lock()
-	defer n.MUTEX.Unlock()
+	n.bootstrapMu.Lock()
+	defer n.bootstrapMu.Unlock()
 	if g := n.group.Load(); g != nil {
 		return g.logStore
 	}
