@@ -24,6 +24,7 @@ func TestMetrics_CoverDashboardAndAlerts(t *testing.T) {
 	must(t, err) // Only a server with TLS has its metric,
 	_, err = s.Host.Invite("127.0.0.1:0")
 	must(t, err) // and only a member of a cluster those of one.
+	s.openConsole(t).await("/admin/encryption", "checked_at")
 	resp, err := httpapi.OperatorClient("").Get("http://" + s.InternalPort.Addr().String() + "/metrics")
 	must(t, err)
 	metrics, err := io.ReadAll(resp.Body)

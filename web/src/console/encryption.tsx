@@ -67,7 +67,7 @@ const KeyHolders = ({ holders, check }: { holders: Status['holders']; check: () 
       none={['key', 'No key holders.']}
       columns={[
         ['Name', (h) => h.name],
-        ['Status', (h) => h.error ? warnIf(!h.offline, h.offline ? 'Offline' : 'Unavailable') : 'Available'],
+        ['Status', (h) => (h.error ? warnIf(!h.offline, h.offline ? 'Offline' : 'Unavailable') : 'Available')],
         ['Type', (h) => h.type],
         [
           'Location',
