@@ -47,7 +47,7 @@ var imports = map[string]string{
 	"storage/objects/objectstest": "storage/objects", // Only for tests: no package may import it.
 
 	"actors/adselect":              "", // Keep this empty: the choice of an ad must not depend on messages.
-	"actors/cluster":               "actors/entity actors/pb actors/host actors/cluster/raft storage storage/objects storage/keyfile",
+	"actors/cluster":               "actors/entity actors/pb actors/host actors/cluster/raft storage storage/objects storage/keyfile storage/keyring",
 	"actors/cluster/raft":          "actors/entity storage actors/mutant",
 	"actors/cluster/raft/rafttest": "actors/cluster/raft storage storage/cryptfs storage/keyring actors/mutant", // Only for tests: no package may import it.
 	"actors/conversation":          "actors/entity actors/pb actors/policy actors/mutant",
@@ -69,8 +69,8 @@ var imports = map[string]string{
 	"actors/trust":                 "actors/conversation actors/user actors/entity actors/pb actors/policy actors/mutant",
 	"actors/user":                  "actors/entity actors/pb actors/policy actors/mutant",
 
-	"gateway/auth":           "actors/entity actors/pb actors/phonenumber actors/policy storage/keyfile",
-	"gateway/certs":          "storage/keyfile",
+	"gateway/auth":           "actors/entity actors/pb actors/phonenumber actors/policy storage/keyfile storage/keyring",
+	"gateway/certs":          "storage/keyfile storage/keyring",
 	"gateway/client":         "actors/entity actors/pb gateway/wire",
 	"gateway/client/e2ee":    "actors/entity actors/pb gateway/client gateway/wire",
 	"gateway/client/phone":   "geo",
@@ -105,7 +105,7 @@ var imports = map[string]string{
 	"internal/server":              anything,
 	"internal/service/aiapi":       "actors/entity actors/pb internal/service/assistants gateway/httpapi internal/llm internal/legal/processors internal/llm/moderation",
 	"internal/service/assistants":  "actors/entity actors/tenancy internal/outbound actors/pb actors/conversation actors/invoke internal/llm internal/legal/processors internal/llm/moderation internal/workgroup",
-	"internal/service/botapi":      "actors/entity actors/tenancy actors/pb actors/policy actors/conversation actors/invoke gateway/httpapi gateway/ratelimit internal/outbound actors/trust internal/service/files internal/service/botapi/parsemode actors/user actors/feature/ internal/workgroup internal/media",
+	"internal/service/botapi":      "actors/entity actors/tenancy actors/pb actors/policy actors/conversation actors/invoke gateway/httpapi gateway/ratelimit internal/outbound actors/trust internal/service/files internal/service/botapi/parsemode storage/objects actors/user actors/feature/ internal/workgroup internal/media",
 	"internal/service/calendars":   "actors/entity actors/pb actors/conversation gateway/httpapi gateway/ratelimit",
 	"internal/service/console":     "actors/entity actors/tenancy actors/pb actors/policy actors/user actors/conversation actors/cluster storage internal/backup internal/legal gateway/httpapi internal/monitor internal/service/webhooks internal/service/signin actors/trust gateway/wire",
 	"internal/service/review":      "actors/entity actors/pb actors/invoke actors/tenancy internal/llm/moderation internal/outbound internal/workgroup",

@@ -87,7 +87,7 @@ func (c *DevCmd) runNodes(cfg config.Config, fakeModel string) error {
 		links = d.signInLinks(front, tenant) + "\nOr sign up at " + signInAddress(d.url) + " with any email address. The code will appear here.\n"
 	}
 	d.show(fmt.Sprintf("\nKith is ready. Open each link in its own browser tab, then try killing a node while you chat:\n\n%s\n"+
-		"Data and logs: %s\n", links, d.dir), "")
+		"Data, encryption keys and logs: %s\n", links, d.dir), "")
 	defer singleKeys()()
 	d.children.Go(func() { t.Run(ctx) })
 	keys := make(chan byte)
@@ -126,6 +126,7 @@ func (d *devCluster) grow(ctx context.Context, pace float64) (*demo.Town, error)
 			}
 		}
 	}
+	tokens := newSigner(d.cfg)
 	return demo.Open(ctx, demo.Config{
 		URL: "ws" + strings.TrimPrefix(d.url, "http") + "/connection/websocket", HTTP: d.url, Pace: pace,
 		CallAdmin: func(path string, body any) error {
@@ -136,7 +137,7 @@ func (d *devCluster) grow(ctx context.Context, pace float64) (*demo.Town, error)
 			return add.Execute(io.Discard)
 		},
 		Token: func(user string) (string, error) {
-			return (&TokenCmd{User: user, Device: "town", TTL: "24h"}).issue(d.cfg, time.Now())
+			return tokens.issue(&TokenCmd{User: user, Device: "town", TTL: "24h"}, time.Now())
 		},
 	})
 }

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"encoding/hex"
 	"encoding/json"
 	"errors"
@@ -12,6 +13,9 @@ import (
 	"slices"
 	"strings"
 
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/descriptorpb"
+
 	"kith/actors/entity"
 	"kith/gateway/wire"
 	"kith/internal/server"
@@ -21,6 +25,7 @@ import (
 // RowsCmd prints the stored rows of a user or conversation.
 type RowsCmd struct {
 	StoreFlags
+	UnlockFlags
 
 	Entity string `arg:"" help:"u:<user id>, c:<conversation id>, or an address from the output of kith verify."`
 	Dir    string `arg:"" optional:"" help:"Store, backup or data directory. Default: the configured data directory."`
@@ -59,11 +64,15 @@ func (c *RowsCmd) Execute(out, notes io.Writer) (err error) {
 	if err != nil {
 		return err
 	}
-	dir, err := c.store(c.Dir)
+	cfg, err := c.load()
 	if err != nil {
 		return err
 	}
-	db, err := storage.Open(storage.Config{Dir: dir, MustExist: true, Logger: slog.New(slog.DiscardHandler)})
+	store, err := c.unlock(cfg, cmp.Or(c.Dir, cfg.DataDir), "")
+	if err != nil {
+		return err
+	}
+	db, err := storage.Open(storage.Config{Dir: store.Dir, Keys: store.Keys, ReadOnly: true, Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		return err
 	}
@@ -105,7 +114,7 @@ func (c *RowsCmd) print(out io.Writer, row entity.DumpedRow) error {
 	says := []byte("null")
 	if row.Fault == "" {
 		var err error
-		if says, err = wire.AppendJSON(nil, row.Row); err != nil {
+		if says, err = wire.AppendJSON(nil, redacted(row.Row)); err != nil {
 			says, row.Fault = []byte("null"), err.Error()
 		}
 	}
@@ -130,6 +139,17 @@ func (c *RowsCmd) print(out io.Writer, row entity.DumpedRow) error {
 	}
 	_, err := fmt.Fprintln(out, printable(strings.Join(append(words, string(says)), " ")))
 	return err
+}
+
+// redacted returns a copy of row without the fields that are marked debug_redact, such as encryption keys.
+func redacted(row proto.Message) proto.Message {
+	m := proto.Clone(row).ProtoReflect()
+	for field := range m.Range {
+		if field.Options().(*descriptorpb.FieldOptions).GetDebugRedact() {
+			m.Clear(field)
+		}
+	}
+	return m.Interface()
 }
 
 // ref parses the entity argument.

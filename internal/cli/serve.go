@@ -22,7 +22,8 @@ type ServeCmd struct {
 	AcceptClock bool `help:"Trust the system clock even if it is far from the time of the last commit. For a running server, use kith clock accept."`
 	JSON        bool `name:"json" help:"When ready, print the addresses as one line of JSON."`
 
-	adjust func(*config.Config) // optional configuration hook for kith dev
+	adjust    func(*config.Config) // optional configuration hook for kith dev
+	temporary bool                 // kith dev deletes the data directory on exit
 }
 
 // Help returns the detailed help for `kith serve`.
@@ -42,6 +43,9 @@ func (c *ServeCmd) Run() error {
 	}
 	server.TuneMemory(os.Getenv, os.DirFS("/"))
 	log := server.NewLog(cfg.Log)
+	if stopped, err := awaitKeyring(&cfg, log); stopped || err != nil {
+		return err
+	}
 	for {
 		switch err := c.serve(cfg, log); {
 		case cluster.IsRemoved(err):
@@ -51,6 +55,16 @@ func (c *ServeCmd) Run() error {
 		}
 		log.Warn("node is too far behind to catch up from the log; restarting with a copy of a peer's store")
 	}
+}
+
+// awaitKeyring waits until the keyring is unlocked, or until a signal stops the server.
+func awaitKeyring(cfg *config.Config, log *slog.Logger) (stopped bool, err error) {
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	defer stop()
+	if err = server.AwaitKeyring(ctx, cfg, log); ctx.Err() != nil {
+		return true, nil
+	}
+	return false, err
 }
 
 func (c *ServeCmd) load() (config.Config, error) {
