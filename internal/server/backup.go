@@ -48,7 +48,7 @@ func (o Operator) Backup(name string) (location string, copied httpapi.BackupFil
 }
 
 // KeyReminder implements httpapi.Admin.
-func (o Operator) KeyReminder() string { return o.Config.KeyReminder() }
+func (o Operator) KeyReminder() string { return o.keyConfig().KeyReminder() }
 
 // parseBackupName validates a backup name, or a path in the backup directory, and returns the name.
 func (n *Node) parseBackupName(name string) (string, error) {
@@ -98,7 +98,7 @@ func (n *Node) createBackup(ctx context.Context, name string, existing []backup.
 	if copied.Lost > 0 {
 		n.Log.Error("backup is incomplete because uploaded files are missing or damaged; run kith files check --read", "files", copied.Lost)
 	}
-	if reminder := n.Config.KeyReminder(); reminder != "" {
+	if reminder := n.keyConfig().KeyReminder(); reminder != "" {
 		n.Log.Warn("save the encryption key; the backup cannot be restored without it", "how", reminder)
 	}
 	n.applyRetention(ctx)

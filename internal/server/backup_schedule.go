@@ -186,7 +186,7 @@ func (n *Node) backupMetrics() []prometheus.Collector {
 // backupNotices returns the console's warnings about an unsaved key, and failed, overdue and outdated backups.
 func (n *Node) backupNotices() (all []monitor.Notice) {
 	now := n.Host.Now()
-	if reminder := n.Config.KeyReminder(); reminder != "" {
+	if reminder := n.keyConfig().KeyReminder(); reminder != "" {
 		all = append(all, monitor.Notice{What: "Save the encryption key", Why: reminder, Page: "encryption"})
 	}
 	if at := n.backups.failedAt.Load(); at != nil && !n.lastBackup().After(*at) { // Another node may have succeeded since.
