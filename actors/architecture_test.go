@@ -89,7 +89,7 @@ var imports = map[string]string{
 	"internal/cli":                 anything,
 	"internal/config":              anything,
 	"internal/datadir":             anything,
-	"internal/backup":              "storage storage/keyfile storage/objects internal/datadir",
+	"internal/backup":              "storage storage/keyfile storage/keyring storage/objects internal/datadir",
 	"internal/demo":                anything,
 	"internal/export":              "actors/conversation actors/user actors/entity actors/pb gateway/wire internal/legal",
 	"internal/legal":               "actors/entity actors/pb actors/policy",
