@@ -7,7 +7,10 @@ import (
 	"io"
 	"net/http"
 	"os"
+	"strings"
 	"time"
+
+	"github.com/dustin/go-humanize"
 
 	"kith/gateway/httpapi"
 	"kith/storage/keyring"
@@ -79,7 +82,7 @@ func (c *EncryptionRotateCmd) Execute(out io.Writer) error {
 				remaining += k.Store + k.Index + k.RaftLog
 			}
 		}
-		shown.show("re-encrypting: %s left", inMiB(remaining))
+		shown.show("re-encrypting: %s left", sizeText(remaining))
 		time.Sleep(rotationPoll)
 		status, err = c.request("", httpapi.EncryptionRequest{})
 	}
@@ -161,7 +164,7 @@ func (f *EncryptionFlags) print(out io.Writer, headline string, s httpapi.Encryp
 	holdersErr := printTable(out, s.Holders, "", "NAME\tSTATUS\tTYPE\tLOCATION", func(h httpapi.KeyHolder) []string {
 		state := "available"
 		if h.IsFailing() {
-			state, warnings = "unavailable", append(warnings, h.Name+": "+h.Error)
+			state, warnings = "unavailable", append(warnings, "The key holder "+h.Name+" is unavailable: "+h.Error)
 		} else if h.Error != "" {
 			state = "offline"
 		}
@@ -176,16 +179,16 @@ func (f *EncryptionFlags) print(out io.Writer, headline string, s httpapi.Encryp
 		if !k.Active {
 			state = "being replaced"
 		}
-		return []string{k.ID, state, inMiB(k.Store), inMiB(k.Index), inMiB(k.RaftLog)}
+		return []string{k.ID, state, sizeText(k.Store), sizeText(k.Index), sizeText(k.RaftLog)}
 	})
 	if s.PlaintextFiles > 0 {
-		warnings = append(warnings, fmt.Sprintf("Uploaded files that are not encrypted: %d (%s). Run kith files check --encrypt.", s.PlaintextFiles, inMiB(int64(s.PlaintextBytes))))
+		warnings = append(warnings, fmt.Sprintf("Uploaded files that are not encrypted: %d (%s). Run kith files check --encrypt.", s.PlaintextFiles, humanize.IBytes(s.PlaintextBytes)))
 	}
 	if s.RotationError != "" {
 		warnings = append(warnings, "The rotation failed, and will be retried: "+s.RotationError)
 	}
 	if s.KeyReminder != "" {
-		warnings = append(warnings, s.KeyReminder)
+		warnings = append(warnings, strings.TrimSpace(reminderText(s.KeyReminder)))
 	}
 	for _, warning := range warnings {
 		fmt.Fprintf(out, "\n%s %s\n", colors.paint(yellow, "Warning:"), warning)
@@ -193,4 +196,4 @@ func (f *EncryptionFlags) print(out io.Writer, headline string, s httpapi.Encryp
 	return errors.Join(holdersErr, keysErr)
 }
 
-func inMiB(bytes int64) string { return fmt.Sprintf("%.1f MiB", float64(bytes)/(1<<20)) }
+func sizeText(bytes int64) string { return humanize.IBytes(uint64(bytes)) }

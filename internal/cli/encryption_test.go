@@ -108,7 +108,7 @@ func TestEncryptionStatus_ReportsLostHolders(t *testing.T) {
 	must(t, os.Remove(filepath.Join(dir, "b")))
 	servertest.WantError(t, "status with one holder", status.Execute(io.Discard), "do not restart")
 	wantText(t, fmt.Sprint(s.Notices()), "Too few key holders", "“b” is unavailable")
-	resp, err := servertest.HTTPClient.Get("http://" + status.Addr + "/metrics")
+	resp, err := httpapi.OperatorClient("").Get("http://" + status.Addr + "/metrics")
 	must(t, err)
 	wantText(t, servertest.ReadResponse(t, resp).Text, `holder_up{holder="a"} 1`, `holder_up{holder="b"} 0`, "spare_holders -1")
 }
@@ -125,7 +125,7 @@ func TestEncryptionCommands_ExplainUnencryptedStore(t *testing.T) {
 
 func TestEncryptionRotate_KeepsOldKeyAfterFailure(t *testing.T) {
 	t.Parallel()
-	s := startServer(t, t.TempDir())
+	s := startServer(t, t.TempDir(), "search=false")
 	rotate, secret := &EncryptionRotateCmd{s.encryptionFlags()}, filepath.Join(s.Dir, datadir.Keys, "demo.key")
 	must(t, os.Chmod(secret, 0o666)) // The server refuses to read it.
 	servertest.WantError(t, "rotate", rotate.Execute(io.Discard), "demo.key")
@@ -175,24 +175,26 @@ func TestEncryptionRotate_ResumesAfterKill(t *testing.T) {
 	must(t, err)
 	want := s.History(t, chat)
 	s.Close(t)
-	// Each round kills the server after more writes. The last round must interrupt a rotation.
-	const rounds, maxRounds = 5, 50
-	for round := 0; round < rounds || len(servertest.Keyring(t, s.Dir).IDs()) == 1; round++ {
-		if round == maxRounds {
-			t.Fatal("no kill interrupted a rotation")
-		}
+	secret := filepath.Join(s.Dir, datadir.Keys, "demo.key")
+	for _, halfway := range []bool{false, true} { // Kill it at the start, and after one of the two stores.
 		p := startKillable(t, s.Dir, servertest.ConfigFile(t, ""))
+		must(t, os.Chmod(secret, 0o666)) // The rotation cannot finish before the kill.
 		_, err := p.request("/rotate", struct{}{})
 		must(t, err)
-		for range 4 * (round % rounds) {
+		servertest.Eventually(t, "the rotation progresses", func() bool {
 			text := fmt.Sprint("message ", len(want))
 			reply, err := client.Post(t.Context(), p.url, token, "Messages.Send", fmt.Appendf(nil, `{"conversation_id":%s,"content":{"text":{"text":%q}}}`, chat, text))
 			must(t, err)
 			var sent struct{ Seq uint64 }
 			must(t, json.Unmarshal(reply, &sent))
 			want[sent.Seq] = text
-		}
+			status, err := p.request("", httpapi.EncryptionRequest{})
+			must(t, err)
+			old := status.Keys[1]
+			return !halfway || old.Store == 0 || old.Index == 0
+		})
 		p.kill()
+		must(t, os.Chmod(secret, 0o600))
 	}
 	p := startKillable(t, s.Dir, servertest.ConfigFile(t, ""))
 	servertest.Eventually(t, "the rotation finishes by itself", func() bool {

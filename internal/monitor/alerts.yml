@@ -33,7 +33,7 @@ groups:
       - alert: KithTooFewKeyHolders
         expr: kith_encryption_spare_holders < 0
         labels: {severity: critical}
-        annotations: {summary: "{{ $labels.instance }} could not unlock its data after a restart. Keep it running, and run kith encryption status."}
+        annotations: {summary: "{{ $labels.instance }} would stay locked after a restart. Keep it running, and run kith encryption status."}
 
       - alert: KithKeyRotationStuck
         expr: kith_encryption_data_keys > 1

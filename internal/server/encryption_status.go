@@ -79,7 +79,7 @@ func (n *Node) encryptionNotices() (all []monitor.Notice) {
 	add := func(what, why string) { all = append(all, monitor.Notice{What: what, Why: why, Page: "encryption"}) }
 	if probe := n.holders.lastProbe.Load(); probe != nil {
 		if probe.spare < 0 {
-			add("Too few key holders are available", "The server could not unlock its data after a restart. Keep it running until you have "+
+			add("Too few key holders are available", "The server would stay locked after a restart. Keep it running until you have "+
 				"restored the holders, or replaced them with kith encryption rewrap.")
 		}
 		for _, h := range probe.holders {

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"path/filepath"
 	"testing"
 
@@ -17,18 +16,23 @@ import (
 	"kith/storage/keyring"
 )
 
-// rotateKey runs kith encryption rotate, and returns the only remaining key.
-func (s *testServer) rotateKey(t *testing.T) httpapi.DataKey {
+// startRotation runs kith encryption rotate in the background. wait returns the only remaining key.
+func (s *testServer) startRotation(t *testing.T) (wait func() httpapi.DataKey) {
 	t.Helper()
 	var out bytes.Buffer
-	var status httpapi.EncryptionStatus
-	old := s.DB.Keys().IDs()[0].String()
-	must(t, (&cli.EncryptionRotateCmd{EncryptionFlags: cli.EncryptionFlags{AdminFlags: s.adminFlags(), JSON: true}}).Execute(&out))
-	must(t, json.Unmarshal(out.Bytes(), &status))
-	if len(status.Keys) != 1 || status.Keys[0].ID == old {
-		t.Fatalf("keys = %+v, want one that is not %s", status.Keys, old)
+	old, done := s.DB.Keys().Active().ID, make(chan error, 1)
+	rotate := &cli.EncryptionRotateCmd{EncryptionFlags: cli.EncryptionFlags{AdminFlags: s.adminFlags(), JSON: true}}
+	go func() { done <- rotate.Execute(&out) }()
+	servertest.Eventually(t, "the rotation starts", func() bool { return s.DB.Keys().Active().ID != old || len(done) > 0 })
+	return func() httpapi.DataKey {
+		var status httpapi.EncryptionStatus
+		must(t, servertest.Receive(t, done))
+		must(t, json.Unmarshal(out.Bytes(), &status))
+		if len(status.Keys) != 1 || status.Keys[0].ID == old.String() {
+			t.Fatalf("keys = %+v, want one that is not %s", status.Keys, old)
+		}
+		return status.Keys[0]
 	}
-	return status.Keys[0]
 }
 
 func TestKeyRotation_CoversClusterNodesUnderWrites(t *testing.T) {
@@ -38,8 +42,8 @@ func TestKeyRotation_CoversClusterNodesUnderWrites(t *testing.T) {
 	before := len(a.History(t, chat))
 	stop := c.connect(t, "ann", "phone").sendNumbered(t, chat)
 	defer stop()
-	for _, s := range []*testServer{a, b} { // The leader and a follower.
-		if key := s.rotateKey(t); key.Store == 0 || key.Index == 0 || key.RaftLog == 0 {
+	for _, wait := range []func() httpapi.DataKey{a.startRotation(t), b.startRotation(t)} { // The leader and a follower.
+		if key := wait(); key.Store == 0 || key.Index == 0 || key.RaftLog == 0 {
 			t.Errorf("new key = %+v, want bytes in all three stores", key)
 		}
 	}
@@ -58,14 +62,10 @@ func TestKeyRotation_CoversClusterNodesUnderWrites(t *testing.T) {
 
 func TestKeyRotation_KeepsBackupsReadable(t *testing.T) {
 	t.Parallel()
-	s := startServer(t, t.TempDir())
+	s := startServer(t, t.TempDir(), "search=false")
 	s.SendText(t, "ann", s.OpenDirect(t), "hello")
 	first, _ := s.backUp(t, "before")
-	backups, rotated := []string{first}, make(chan error, 1)
-	go func() {
-		rotated <- (&cli.EncryptionRotateCmd{EncryptionFlags: cli.EncryptionFlags{AdminFlags: s.adminFlags()}}).Execute(io.Discard)
-	}()
-	servertest.Eventually(t, "the rotation starts", func() bool { return len(s.DB.Keys().IDs()) > 1 || len(rotated) > 0 })
+	backups, wait := []string{first}, s.startRotation(t)
 	servertest.Eventually(t, "three more backups exist", func() bool {
 		dir, _, err := server.Operator{Node: s.Node}.Backup(fmt.Sprint("during-", len(backups)))
 		if err == nil {
@@ -75,7 +75,7 @@ func TestKeyRotation_KeepsBackupsReadable(t *testing.T) {
 		}
 		return len(backups) > 3
 	})
-	must(t, servertest.Receive(t, rotated))
+	wait()
 	for _, dir := range backups {
 		keys, err := keyring.Open(t.Context(), filepath.Join(dir, "meta"), s.Config.KeyHolders())
 		must(t, err)
