@@ -128,11 +128,14 @@ func copyFile(from, to Location, name string) (n int64, err error) {
 
 // writeFile creates a file and syncs its content, but not its directory.
 func writeFile(to Location, name string, in io.Reader) (n int64, err error) {
-	out, err := to.disk().Create(filepath.Join(to.Dir, name), vfs.WriteCategoryUnspecified)
+	path := filepath.Join(to.Dir, name)
+	out, err := to.disk().Create(path, vfs.WriteCategoryUnspecified)
 	if err != nil {
 		return 0, err
 	}
-	n, err = io.Copy(out, in)
+	if err = os.Chmod(path, 0o600); err == nil { // Only the server sets a umask.
+		n, err = io.Copy(out, in)
+	}
 	if err == nil {
 		err = out.Sync()
 	}

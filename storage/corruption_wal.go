@@ -26,6 +26,7 @@ import (
 // If bad is not nil, corrupted WAL files are reported to it instead of causing an error, so that their
 // valid records can be salvaged.
 func checkFiles(disk vfs.FS, dir string, id identity, bad func(file string, err error)) error {
+	reported := map[string]bool{} // The newest WAL is checked twice.
 	forgive := func(name string, err error) error {
 		if err == nil || !isLog(name) {
 			return err
@@ -34,7 +35,10 @@ func checkFiles(disk vfs.FS, dir string, id identity, bad func(file string, err 
 			return fmt.Errorf("%w. Acknowledged writes may be lost. Replace this file with an intact copy, restore a backup, "+
 				"or accept the loss with `kith restore --salvage %s NEW-DIR`", err, dir)
 		}
-		bad(name, err)
+		if !reported[name] {
+			reported[name] = true
+			bad(name, err)
+		}
 		return nil
 	}
 	manifest, err := atomicfs.ReadMarker(disk, dir, "manifest")

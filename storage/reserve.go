@@ -39,6 +39,7 @@ func (d *DB) updateReserve() {
 }
 
 func makeReserve(disk vfs.FS, path string, size int64) error {
+	disk, _ = unwrapEncryption(disk) // The reserve has no content.
 	f, err := disk.Create(path, vfs.WriteCategoryUnspecified)
 	if err != nil {
 		return err
