@@ -2,14 +2,13 @@ package clients
 
 import (
 	"bytes"
-	"io/fs"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/centrifugal/centrifuge-go"
+
+	"kith/internal/datadir/datadirtest"
 )
 
 // roomSubscription is a device's subscription to a room.
@@ -79,17 +78,10 @@ func TestRooms_MessagesNeverReachDisk(t *testing.T) {
 	ann.say(t, ann.direct(t, bob), "canary-in-a-chat")
 
 	must(t, s.kill())
-	var files []byte
-	must(t, filepath.WalkDir(s.dir, func(path string, f fs.DirEntry, err error) error {
-		if err != nil || !f.Type().IsRegular() {
-			return err
-		}
-		content, err := os.ReadFile(path) // All is still in the write-ahead log, which is not compressed.
-		files = append(files, content...)
-		return err
-	}))
+	files := datadirtest.ReadDecrypted(t, s.data())
+	logs := datadirtest.ReadRaw(t, s.dir)
 	for canary, want := range map[string]bool{"canary-in-a-chat": true, "canary-in-a-room": false, "canary-too-fast": false} {
-		if got := bytes.Contains(files, []byte(canary)); got != want {
+		if got := len(files.Find(t, canary))+len(logs.Find(t, canary)) > 0; got != want {
 			t.Errorf("a file has %s: %v, want %v", canary, got, want)
 		}
 	}

@@ -1,12 +1,10 @@
 package server_test
 
 import (
-	"bytes"
 	"encoding/json"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
-	"os"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -93,15 +91,9 @@ func TestBotsInline_ThreeNodes(t *testing.T) {
 		wantContains(t, "message", c.lastMessage(), `"1 like"`, `"via_bot":"bot~wiki_bot"`)
 	}
 
-	var disk []byte
-	for _, path := range filesIn(second.Dir) {
-		content, _ := os.ReadFile(path) // A compaction may delete the file.
-		disk = append(disk, content...)
-	}
-	for text, want := range map[string]bool{"Otters float": true, "secret query": false, "secret title": false, "secret result": false} {
-		if got := bytes.Contains(disk, []byte(text)); got != want {
-			t.Errorf("%q is on disk = %t, want %t", text, got, want)
-		}
+	wantInFiles(t, second.Dir, "Otters float")
+	if found := findInFiles(t, second.Dir, "secret query", "secret title", "secret result"); len(found) > 0 {
+		t.Errorf("the disk has %v", found)
 	}
 
 	_, chat := c.bot.startChat("cat")

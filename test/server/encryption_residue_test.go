@@ -21,6 +21,7 @@ import (
 	"kith/actors/pb"
 	"kith/gateway/client/e2ee"
 	"kith/internal/datadir"
+	"kith/internal/datadir/datadirtest"
 	"kith/internal/server/servertest"
 	"kith/storage"
 )
@@ -91,6 +92,7 @@ func TestEncryption_ServerHasNoPlainText(t *testing.T) {
 	s.awaitIndexed(t)
 	s.wantEqualStores(t, len(nodes))
 	backup, _ := s.backUp(t, "canaries")
+	learnObjectKeys(t)
 
 	ordinary := map[string][]string{logs: {plainText}, backup: {plainText}, s.BackupDir: {plainFile}, filepath.Join(s.Dir, datadir.Index): {plainText}, filepath.Join(s.Dir, datadir.Files): {plainFile}}
 	for _, node := range slices.Backward(nodes) {
@@ -132,17 +134,16 @@ func (d *e2eeDevice) identifiers(tenant entity.Tenant) (forms [][]byte) {
 func (s *testServer) records(t *testing.T, logs string) [][]byte {
 	t.Helper()
 	all := bytes.Split(servertest.ReadFile(t, filepath.Join(logs, "kith.log")), []byte("\n"))
-	for _, path := range filesIn(s.Dir) {
-		if filepath.Ext(path) == ".sst" {
-			all = append(all, rowVersions(t, servertest.ReadFile(t, path))...)
-		}
+	files := datadirtest.ReadDecrypted(t, s.Dir)
+	for path := range files {
+		all = append(all, files.RowVersions(t, path)...)
 	}
-	return slices.Concat(all, currentRows(t, filepath.Join(s.Dir, datadir.Store)), currentRows(t, filepath.Join(s.Dir, cluster.Folder, "log")))
+	return slices.Concat(all, s.currentRows(t, datadir.Store), s.currentRows(t, filepath.Join(cluster.Folder, "log")))
 }
 
-func currentRows(t *testing.T, dir string) (all [][]byte) {
+func (s *testServer) currentRows(t *testing.T, dir string) (all [][]byte) {
 	t.Helper()
-	db, err := storage.Open(storage.Config{Dir: dir, MustExist: true, Logger: slog.New(slog.DiscardHandler)})
+	db, err := storage.Open(storage.Config{Dir: filepath.Join(s.Dir, dir), Keys: s.DB.Keys(), MustExist: true, Logger: slog.New(slog.DiscardHandler)})
 	must(t, err)
 	view := db.View()
 	err = view.Scan([]byte{0}, bytes.Repeat([]byte{0xFF}, 32), false, func(key, val []byte) bool {

@@ -9,16 +9,14 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/cockroachdb/pebble/v2"
-	"github.com/cockroachdb/pebble/v2/sstable"
-
 	"kith/internal/cli"
 	"kith/internal/datadir"
+	"kith/internal/datadir/datadirtest"
 	"kith/internal/server"
 	"kith/internal/server/servertest"
 	"kith/storage"
@@ -26,6 +24,9 @@ import (
 
 // A canary is a text that only ann has written, so that it leads to nobody else.
 var canaries = []string{"canary-name", "canary-bio", "canary-word", "canary-contact", "canary-draft", "canary-request", "4915112345678"}
+
+// storedCanaries omits the phone number, which is stored as a hash.
+var storedCanaries = canaries[:len(canaries)-1]
 
 // writeCanaries makes ann write all canaries, and returns her conversation with bob.
 func (s *testServer) writeCanaries(t *testing.T) json.Number {
@@ -43,53 +44,33 @@ func (s *testServer) writeCanaries(t *testing.T) json.Number {
 	return id
 }
 
-// findInFiles returns the canaries that the files of a folder contain. Tables are also searched with their
-// blocks uncompressed.
-func findInFiles(t *testing.T, dir string, canaries ...string) (left []string) {
-	t.Helper()
-	must(t, filepath.WalkDir(dir, func(path string, f fs.DirEntry, err error) error {
-		if err != nil || !f.Type().IsRegular() {
-			return err
-		}
-		text, err := os.ReadFile(path)
-		if os.IsNotExist(err) {
-			return nil // The server has just renamed or deleted it.
-		}
-		if filepath.Ext(path) == ".sst" {
-			text = append(text, allVersions(t, text)...)
-		}
-		for _, canary := range canaries {
-			if bytes.Contains(text, []byte(canary)) {
-				left = append(left, canary+" in "+filepath.Base(path))
-			}
-		}
-		return err
-	}))
-	return left
-}
+// uploadedFile matches the paths of objects and unfinished uploads.
+var uploadedFile = regexp.MustCompile(`/(objects/.*/|uploads/\d+-)[0-9a-f]+$`)
 
-// allVersions returns all keys and values of a table, also those that are deleted or overwritten.
-func allVersions(t *testing.T, table []byte) []byte {
+// findInFiles returns the canaries that the decrypted files of a folder contain. It fails the test if it cannot
+// decrypt a file.
+func findInFiles(t *testing.T, dir string, canaries ...string) []string {
 	t.Helper()
-	return bytes.Join(rowVersions(t, table), nil)
-}
-
-// rowVersions is like allVersions, but returns the key and value of each version separately.
-func rowVersions(t *testing.T, table []byte) (all [][]byte) {
-	t.Helper()
-	o := &pebble.Options{}
-	o.EnsureDefaults()
-	r, err := sstable.NewMemReader(table, o.MakeReaderOptions())
-	must(t, err)
-	it, err := r.NewIter(sstable.NoTransforms, nil, nil, sstable.AssertNoBlobHandles)
-	must(t, err)
-	for kv := it.First(); kv != nil; kv = it.Next() {
-		val, _, err := kv.Value(nil)
-		must(t, err)
-		all = append(all, slices.Concat(kv.K.UserKey, val))
+	files := datadirtest.ReadDecrypted(t, dir)
+	for path, stored := range files {
+		if len(stored) == 0 || !uploadedFile.MatchString(path) {
+			continue
+		}
+		plaintext, err := readStoredFile(t, path)
+		if err != nil && !errors.Is(err, fs.ErrNotExist) || bytes.Equal(plaintext, stored) {
+			t.Fatalf("cannot decrypt %s (%v); call learnObjectKeys while its row exists", path, err)
+		}
+		files[path] = plaintext
 	}
-	must(t, errors.Join(it.Close(), r.Close()))
-	return all
+	return files.Find(t, canaries...)
+}
+
+// wantInFiles checks that findInFiles finds every canary. Call it before checking that they are gone.
+func wantInFiles(t *testing.T, dir string, canaries ...string) {
+	t.Helper()
+	for _, canary := range canaries { // A running server can move a row to a new file during the search.
+		servertest.Eventually(t, fmt.Sprintf("the search finds %q in %s", canary, dir), func() bool { return len(findInFiles(t, dir, canary)) > 0 })
+	}
 }
 
 // purgeAndClose lets time pass for the purger, waits for the purge that must then come, and ends the server.
@@ -116,12 +97,8 @@ func TestErasure_LeavesNoResidue(t *testing.T) {
 		if restarts {
 			s.Close(t)
 			s = startServer(t, s.Dir)
-			s.Close(t)
-			if left := findInFiles(t, s.Dir, canaries...); len(left) < len(canaries)-1 { // Phone numbers are stored as hashes.
-				t.Fatalf("the test does not find what is there: only %v", left)
-			}
-			s = startServer(t, s.Dir)
 		}
+		wantInFiles(t, s.Dir, storedCanaries...)
 		var out bytes.Buffer
 		must(t, (&cli.EraseCmd{AdminFlags: s.adminFlags(), User: "ann", Yes: true}).Execute(nil, &out))
 		if !strings.HasPrefix(out.String(), "ann was erased at ") {
@@ -147,6 +124,7 @@ func TestErasure_PurgesRevokedMessageAfterOneDay(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	id := s.OpenDirect(t)
 	seq := s.SendText(t, "ann", id, "canary-word")
+	wantInFiles(t, s.Dir, "canary-word")
 	s.MustCall(t, "ann", "Messages.Revoke", fmt.Sprintf(`{"conversation_id":%s,"seq":%d}`, id, seq), new(json.RawMessage))
 	s.purgeAndClose(t, 24*time.Hour)
 	if left := findInFiles(t, s.Dir, canaries...); len(left) > 0 {
@@ -181,6 +159,7 @@ func TestErasure_SurvivesRestore(t *testing.T) {
 	if said.Len() > 0 {
 		t.Errorf("kith restore said %q", said.String())
 	}
+	wantInFiles(t, data, storedCanaries...)
 	again := startServer(t, data)
 	if card := again.annAsSeenByBob(t); !strings.Contains(card, `"gone":true`) {
 		t.Errorf("after the restore bob sees %s", card)

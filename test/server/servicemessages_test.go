@@ -78,9 +78,8 @@ func TestServiceMessages_EmailStoredAddresses(t *testing.T) {
 	_, archive := s.downloadExport(t, "ann")
 	wantContains(t, "the export", unzip(t, archive), "current@example.org")
 	s.Close(t)
-	for _, path := range filesIn(dir) {
-		if strings.Contains(string(servertest.ReadFile(t, path)), "current@") {
-			t.Errorf("%s contains the address in plaintext", path)
-		}
+	wantInFiles(t, dir, "Read me.")
+	if found := findInFiles(t, dir, "current@"); len(found) > 0 {
+		t.Errorf("the address is stored in plaintext: %v", found)
 	}
 }

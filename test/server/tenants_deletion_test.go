@@ -37,6 +37,8 @@ func (s *testServer) fillTenant(t *testing.T, name, word string) filledTenant {
 	f.file = ann.upload([]byte(word), "name=a.txt")
 	ann.patch(ann.beginUpload(1000), 0, []byte(word)).Want(t, 204, "")
 	s.awaitIndexed(t)
+	learnObjectKeys(t)
+	wantInFiles(t, filepath.Join(s.Dir, datadir.Store), word)
 	return f
 }
 

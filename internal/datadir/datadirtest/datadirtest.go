@@ -1,0 +1,134 @@
+// Package datadirtest decrypts the files of data directories and backups, for tests that search them. A search
+// of the encrypted bytes would find nothing, whatever the server had stored.
+package datadirtest
+
+import (
+	"bytes"
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"testing"
+
+	"github.com/cockroachdb/pebble/v2"
+	"github.com/cockroachdb/pebble/v2/sstable"
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"kith/internal/datadir"
+	"kith/storage/cryptfs"
+	"kith/storage/keyring"
+)
+
+// pebbleFile matches the names of the files that are written through cryptfs.
+var pebbleFile = regexp.MustCompile(`^(\d+\.(log|sst)|(MANIFEST|OPTIONS)-\d+|temporary\.\d+\.dbtmp)$`)
+
+// Files maps paths to their content.
+type Files map[string][]byte
+
+// ReadRaw returns the files at or below root as they are on disk.
+func ReadRaw(t testing.TB, root string) Files {
+	t.Helper()
+	return readAll(t, root, os.ReadFile)
+}
+
+// ReadDecrypted is like ReadRaw, but decrypts secrets and the files of all stores. It uses the keyring and the
+// default key file of the data directory that contains root. Uploads stay encrypted, because their keys are in rows.
+func ReadDecrypted(t testing.TB, root string) Files {
+	t.Helper()
+	keys := findKeyring(t, root)
+	return readAll(t, root, func(path string) ([]byte, error) {
+		if keyring.IsSealed(path) {
+			return keys.ReadSecret(path)
+		}
+		if !pebbleFile.MatchString(filepath.Base(path)) {
+			return os.ReadFile(path)
+		}
+		if keys == nil {
+			t.Fatalf("there is no keyring for %s; use ReadRaw for an unencrypted store", path)
+		}
+		f, err := cryptfs.FS{FS: vfs.Default, Keys: keys}.Open(path)
+		if err != nil {
+			return nil, err
+		}
+		content, err := io.ReadAll(f)
+		return content, errors.Join(err, f.Close())
+	})
+}
+
+// Find returns "TEXT in PATH" for each text that a file contains. It also searches the uncompressed rows of
+// SSTables.
+func (f Files) Find(t testing.TB, texts ...string) (found []string) {
+	t.Helper()
+	for path, content := range f {
+		content = bytes.Join(append(f.RowVersions(t, path), content), nil)
+		for _, text := range texts {
+			if bytes.Contains(content, []byte(text)) {
+				found = append(found, text+" in "+path)
+			}
+		}
+	}
+	slices.Sort(found)
+	return found
+}
+
+// RowVersions returns the key and value of each row in an SSTable, including deleted and overwritten ones. It
+// returns nil for other files, and for a table that is encrypted or still being written.
+func (f Files) RowVersions(t testing.TB, path string) (all [][]byte) {
+	t.Helper()
+	const footerMagic = "\xf0\x9f\xaa\xb3\xf0\x9f\xaa\xb3"
+	if !bytes.HasSuffix(f[path], []byte(footerMagic)) {
+		return nil
+	}
+	o := &pebble.Options{}
+	o.EnsureDefaults()
+	r, err := sstable.NewMemReader(f[path], o.MakeReaderOptions())
+	must(t, err)
+	it, err := r.NewIter(sstable.NoTransforms, nil, nil, sstable.AssertNoBlobHandles)
+	must(t, err)
+	for kv := it.First(); kv != nil; kv = it.Next() {
+		val, _, err := kv.Value(nil)
+		must(t, err)
+		all = append(all, slices.Concat(kv.K.UserKey, val))
+	}
+	must(t, errors.Join(it.Close(), r.Close()))
+	return all
+}
+
+func readAll(t testing.TB, root string, read func(path string) ([]byte, error)) Files {
+	t.Helper()
+	all := Files{}
+	must(t, filepath.WalkDir(root, func(path string, e fs.DirEntry, err error) error {
+		if err == nil && e.Type().IsRegular() {
+			all[path], err = read(path)
+		}
+		if errors.Is(err, fs.ErrNotExist) && path != root {
+			return nil // A running server has just renamed or deleted it.
+		}
+		return err
+	}))
+	return all
+}
+
+// findKeyring returns the keyring of the closest data directory at or above path, or nil.
+func findKeyring(t testing.TB, path string) *keyring.Keyring {
+	t.Helper()
+	for dir := path; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+		keyFile := filepath.Join(dir, datadir.Keys, datadir.EncryptionKeyFile)
+		if _, err := os.Stat(keyFile); err == nil {
+			keys, err := keyring.Open(t.Context(), dir, keyring.Holders{ByName: map[string]keyring.Holder{"default": keyring.FileHolder(keyFile)}})
+			must(t, err)
+			return keys
+		}
+	}
+	return nil
+}
+
+func must(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
