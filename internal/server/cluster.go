@@ -29,6 +29,9 @@ import (
 // is too far behind. Call it before New. It waits for other nodes until ctx is done.
 func Prepare(ctx context.Context, cfg config.Config, log *slog.Logger) error {
 	keepFilesPrivate()
+	if err := cfg.UnlockOrCreate(ctx); err != nil {
+		return err
+	}
 	return cluster.Prepare(ctx, cfg.ClusterSettings(), cfg.ClusterFolders(), log)
 }
 
@@ -98,7 +101,7 @@ func (n *Node) deriveKeys() (err error) {
 
 func (n *Node) deriveOwnKey(name string) error {
 	if seed := n.Host.SharedKey("key of tenant " + name); seed != nil && !n.Config.HasHadOwnKey(name) {
-		return auth.MakeOwnKeyFrom(auth.OwnKeyPath(n.Config.DataDir, name), seed)
+		return auth.MakeOwnKeyFrom(n.Config.Keyring, auth.OwnKeyPath(n.Config.DataDir, name), seed)
 	}
 	return nil
 }
@@ -174,7 +177,7 @@ func (n *Node) repairFiles(ctx context.Context, requested uint64) error {
 		if o.Bytes == 0 {
 			return ctx.Err()
 		}
-		switch got, err := n.repairObject(ctx, o); {
+		switch got, err := n.repairObject(ctx, StoredObject(o)); {
 		case errors.Is(err, objects.ErrNotFound): // The object was just deleted, or is lost and will be reported by `kith files check`.
 		case err != nil:
 			failed = err
@@ -201,15 +204,14 @@ func (n *Node) repairFiles(ctx context.Context, requested uint64) error {
 }
 
 // repairObject fetches an object from a peer if the local copy is missing or known to be corrupt.
-func (n *Node) repairObject(ctx context.Context, o feature.Object) (fetched bool, err error) {
-	name, bytes := files.Name(o.Tenant, o.Name), int64(o.Bytes)
-	if !n.Files.IsCorrupt(name) || o.MatchesHash == nil {
-		return n.clusterFiles.Fetch(ctx, name, bytes, o.MatchesHash)
+func (n *Node) repairObject(ctx context.Context, o objects.Object) (fetched bool, err error) {
+	if !n.Files.IsCorrupt(o.Name) || o.MatchesHash == nil {
+		return n.clusterFiles.Fetch(ctx, o)
 	}
-	if err := n.clusterFiles.Replace(ctx, name, bytes, o.MatchesHash); err != nil {
+	if err := n.clusterFiles.Replace(ctx, o); err != nil {
 		return false, err
 	}
-	return true, n.Files.Reread(name, bytes, o.MatchesHash, &files.Finding{}) // Rereading clears the corruption warning.
+	return true, n.Files.Reread(o, &files.Finding{}) // Rereading clears the corruption warning.
 }
 
 // Cluster implements httpapi.Admin.
@@ -254,6 +256,9 @@ func Recover(cfg config.Config, log *slog.Logger, agree func(cluster.Recovery) e
 	keepFilesPrivate()
 	if is, _ := storage.IsStore(cfg.ClusterFolders().Store); !is { // OpenStore would create an empty store.
 		return fmt.Errorf("%s has no store; specify the surviving node's data directory", cfg.DataDir)
+	}
+	if err := cfg.Unlock(context.Background()); err != nil {
+		return err
 	}
 	db, err := cfg.OpenStore(log)
 	if err != nil {

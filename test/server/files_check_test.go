@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/binary"
 	"fmt"
-	"log/slog"
 	"os"
 	"path/filepath"
 	"strings"
@@ -17,7 +16,7 @@ import (
 	"kith/internal/datadir"
 	"kith/internal/monitor"
 	"kith/internal/server"
-	"kith/storage"
+	"kith/internal/server/servertest"
 )
 
 func TestFilesCheck_FindsMissingTruncatedAndOrphanObjects(t *testing.T) {
@@ -26,7 +25,7 @@ func TestFilesCheck_FindsMissingTruncatedAndOrphanObjects(t *testing.T) {
 	for _, content := range []string{"fine", "missing", "truncated"} {
 		s.Upload(t, "ann", content, content)
 	}
-	if done, err := s.checkFiles(t, false); err != nil || done.Objects != 3 || done.Bytes != 20 {
+	if done, err := s.checkFiles(t, false); err != nil || done.Objects != 3 || done.Bytes != storedBytes("fine", "missing", "truncated") {
 		t.Errorf("in the beginning: %+v, %v", done, err)
 	}
 	s.AwaitSettled()
@@ -91,8 +90,7 @@ const ownFileTable, blobIndexTable = 0x120, 0x125
 // commitTo changes the rows of a stopped server.
 func commitTo(t testing.TB, dir string, change func(commit func(...entity.Write))) {
 	t.Helper()
-	db, err := storage.Open(storage.Config{Dir: filepath.Join(dir, datadir.Store), MustExist: true, Logger: slog.New(slog.DiscardHandler)})
-	must(t, err)
+	db := servertest.OpenStore(t, dir)
 	change(func(writes ...entity.Write) { must(t, db.Commit(writes)) })
 	must(t, db.Close())
 }
@@ -103,6 +101,7 @@ func TestFilesCheck_KeepsObjectsMissingFromBlobIndex(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	ref := s.Upload(t, "ann", "letter", "unindexed")
 	s.AwaitSettled()
+	learnObjectKeys(t)
 	s.Close(t)
 	must(t, os.Chtimes(objectFiles(t, s.Config.FilesDir())["unindexed"], time.Time{}, time.Now().Add(-2*time.Hour)))
 	object := strings.Repeat("3", 32)

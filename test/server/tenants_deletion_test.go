@@ -80,11 +80,10 @@ func (f filledTenant) wantPurged(t *testing.T, nodes ...*testServer) {
 	}
 }
 
-// restoreWithKeys restores a backup into a new data directory that has all of the server's keys.
+// restoreWithKeys restores a backup into a new data directory that has the server's encryption key.
 func (s *testServer) restoreWithKeys(t *testing.T, backup string) (dir string) {
 	t.Helper()
-	dir = t.TempDir()
-	must(t, os.CopyFS(filepath.Join(dir, datadir.Keys), os.DirFS(filepath.Join(s.Dir, datadir.Keys))))
+	dir = s.newDataDirWithKeys(t)
 	must(t, restore(backup, dir))
 	return dir
 }
@@ -100,11 +99,13 @@ func TestTenantDeletion_LeavesNoResidueEvenAfterRestore(t *testing.T) {
 	ann := deleted.client(t, s)
 	ann.stallUpload(ann.beginUpload(1<<20), 1<<20, []byte(strings.Repeat(deleted.word, 30_000)))
 	servertest.Eventually(t, "the upload is in progress", func() bool { return s.metric(t, "kith_files_received_bytes_total", "") >= 256<<10 })
+	wantOnlyEncrypted(t, s.Config.FilesDir(), kept.word, 2)
 	s.runTenant(t, "delete acme --yes")
 	during, _ := s.backUp(t, "during")
 	successor := s.fillTenant(t, "acme", "nightingale")
 	deleted.wantPurged(t, s)
-	for _, dir := range []string{datadir.Store, datadir.Index, "files/objects", "files/uploads"} {
+	wantOnlyEncrypted(t, s.Config.FilesDir(), kept.word, 2)
+	for _, dir := range []string{datadir.Store, datadir.Index} {
 		if len(findInFiles(t, filepath.Join(s.Dir, dir), kept.word)) == 0 {
 			t.Errorf("%s does not have the other tenant's text", dir)
 		}
@@ -179,6 +180,7 @@ func TestTenantDeletion_SparesUnservedTenant(t *testing.T) {
 	dir := s.newDataDirWithKeys(t)
 	must(t, restore(backup, dir))
 	must(t, os.Remove(filepath.Join(dir, datadir.Fingerprints, "_master")))
+	must(t, os.Remove(filepath.Join(dir, datadir.Keys, "_master.key")))
 	s = startServer(t, dir)
 	s.runTenant(t, "set acme webhook.url= webhook.secret=")
 	if _, served := s.Host.Tenant("acme"); served {
