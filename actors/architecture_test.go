@@ -84,7 +84,7 @@ var imports = map[string]string{
 	// Only for tests: no package may import it.
 	"internal/service/botapi/parsemode": "",
 
-	"internal/datadir/datadirtest": "internal/datadir storage/cryptfs storage/keyring",
+	"internal/datadir/datadirtest": "storage/cryptfs storage/keyring",
 
 	"gateway/httpapi/httpapitest": "actors/entity actors/feature actors/pb actors/policy gateway/auth gateway/httpapi gateway/ratelimit",
 

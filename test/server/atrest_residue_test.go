@@ -17,13 +17,13 @@ import (
 )
 
 // Each canary is one word without a suffix, so that the search index stores it unchanged.
-const messageCanary, fileCanary, uploadCanary = "storedxmessageq", "storedxfileq", "storedxuploadq"
+const messageCanary, objectCanary, uploadCanary = "storedxmessageq", "storedxfileq", "storedxuploadq"
 
 // storeCanaries leaves an indexed message, a file and an unfinished upload on the server.
 func (s *testServer) storeCanaries(t *testing.T) {
 	t.Helper()
 	chat, _ := s.sendIndexedOnly(t, messageCanary)
-	s.sendContent(t, "ann", chat, `{"file":{"media":{"ref":%q}}}`, s.Upload(t, "ann", "notes.txt", fileCanary))
+	s.sendContent(t, "ann", chat, `{"file":{"media":{"ref":%q}}}`, s.Upload(t, "ann", "notes.txt", objectCanary))
 	ann := s.clientFor(t, "ann")
 	ann.patch(ann.beginUpload(1000), 0, []byte(uploadCanary)).Want(t, 204, "")
 	s.AwaitSettled()
@@ -45,7 +45,7 @@ func (s *testServer) allCanaries(t *testing.T) []string {
 	text, err := keys.ReadSecret(auth.OwnKeyPath(s.Dir, "demo"))
 	must(t, err)
 	signingKey, _ := pem.Decode(text)
-	all := []string{messageCanary, fileCanary, uploadCanary, string(signingKey.Bytes), string(secret[:]), string(keys.Active().Secret)}
+	all := []string{messageCanary, objectCanary, uploadCanary, string(signingKey.Bytes), string(secret[:]), string(keys.Active().Secret)}
 	all = append(all, s.secretCanaries(t)...)
 	for _, canary := range all {
 		all = append(all, hex.EncodeToString([]byte(canary)))
@@ -62,7 +62,7 @@ func wantUnreadable(t *testing.T, dir string, canaries []string) {
 
 // canariesByDir lists where storeCanaries leaves each canary.
 var canariesByDir = map[string]string{
-	datadir.Store: messageCanary, datadir.Index: messageCanary, "files/objects": fileCanary, "files/uploads": uploadCanary,
+	datadir.Store: messageCanary, datadir.Index: messageCanary, "files/objects": objectCanary, "files/uploads": uploadCanary,
 }
 
 // This is the control for the other tests: the same search finds each canary if encryption is off.
@@ -92,9 +92,9 @@ func TestAtRest_NoCanaryInServerOrBackup(t *testing.T) {
 	canaries := s.allCanaries(t)
 	for _, name := range []string{"rows-in-wal", "rows-in-tables"} {
 		backup, _ := s.backUp(t, name)
-		wantInFiles(t, backup, messageCanary, fileCanary)
+		wantInFiles(t, backup, messageCanary, objectCanary)
 		wantUnreadable(t, s.Dir, canaries) // It contains the backups.
-		wantInFiles(t, s.Config.FilesDir(), fileCanary, uploadCanary)
+		wantInFiles(t, s.Config.FilesDir(), objectCanary, uploadCanary)
 		s.Close(t)
 		for dir, canary := range canariesByDir {
 			wantInFiles(t, filepath.Join(s.Dir, dir), canary)
@@ -121,7 +121,7 @@ func TestAtRest_NoCanaryInCluster(t *testing.T) {
 	canaries := []string{logCanary, member.Key}
 	for _, s := range nodes {
 		s.awaitIndexed(t)
-		awaitObjects(t, s.Config.FilesDir(), fileCanary)
+		awaitObjects(t, s.Config.FilesDir(), objectCanary)
 		canaries = append(canaries, s.allCanaries(t)...)
 	}
 	wantInFiles(t, a.Config.FilesDir(), uploadCanary)
@@ -140,7 +140,7 @@ func TestAtRest_NoCanaryInBucket(t *testing.T) {
 		t.Skip("slow: needs the S3 server")
 	}
 	t.Parallel()
-	for table, stored := range map[string][]string{"files.s3": {fileCanary}, "backup.s3": {fileCanary, messageCanary}} {
+	for table, stored := range map[string][]string{"files.s3": {objectCanary}, "backup.s3": {objectCanary, messageCanary}} {
 		for _, enabled := range []string{"false", "true"} {
 			bucket := objectstest.NewServer(t)
 			c := bucket.Config

@@ -180,7 +180,7 @@ func TestErasure_SurvivesCopiedDataDir(t *testing.T) {
 	s.writeCanaries(t)
 	s.Close(t)
 	old := filepath.Join(t.TempDir(), "copy")
-	_, err := storage.Copy(storage.Location{Dir: filepath.Join(s.Dir, datadir.Store)}, storage.Location{Dir: old}, nil)
+	_, err := storage.Copy(storage.Location{Dir: filepath.Join(s.Dir, datadir.Store), Keys: s.DB.Keys()}, storage.Location{Dir: old, Keys: s.DB.Keys()}, nil)
 	must(t, err)
 	s = startServer(t, s.Dir)
 	s.erase(t, "ann")

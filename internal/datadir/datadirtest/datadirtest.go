@@ -17,10 +17,12 @@ import (
 	"github.com/cockroachdb/pebble/v2/sstable"
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"kith/internal/datadir"
 	"kith/storage/cryptfs"
 	"kith/storage/keyring"
 )
+
+// defaultKeyFile repeats names from datadir. Importing it would add all of the server's dependencies to test/clients.
+const defaultKeyFile = "keys/_encryption.key"
 
 // pebbleFile matches the names of the files that are written through cryptfs.
 var pebbleFile = regexp.MustCompile(`^(\d+\.(log|sst)|(MANIFEST|OPTIONS)-\d+|temporary\.\d+\.dbtmp)$`)
@@ -116,7 +118,7 @@ func readAll(t testing.TB, root string, read func(path string) ([]byte, error)) 
 func findKeyring(t testing.TB, path string) *keyring.Keyring {
 	t.Helper()
 	for dir := path; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
-		keyFile := filepath.Join(dir, datadir.Keys, datadir.EncryptionKeyFile)
+		keyFile := filepath.Join(dir, defaultKeyFile)
 		if _, err := os.Stat(keyFile); err == nil {
 			keys, err := keyring.Open(t.Context(), dir, keyring.Holders{ByName: map[string]keyring.Holder{"default": keyring.FileHolder(keyFile)}})
 			must(t, err)

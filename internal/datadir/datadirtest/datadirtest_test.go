@@ -8,19 +8,18 @@ import (
 	"testing"
 
 	"kith/actors/entity"
-	"kith/internal/datadir"
 	"kith/storage"
 	"kith/storage/keyring"
 )
 
 func TestFind_SearchesEncryptedAndCompressedTables(t *testing.T) {
 	dir, canary := t.TempDir(), strings.Repeat("canary", 100)
-	keyFile := filepath.Join(dir, datadir.Keys, datadir.EncryptionKeyFile)
+	keyFile := filepath.Join(dir, defaultKeyFile)
 	must(t, keyring.MakeKeyFile(keyFile))
 	keys, err := keyring.Create(t.Context(), dir, keyring.Holders{Threshold: 1, ByName: map[string]keyring.Holder{"default": keyring.FileHolder(keyFile)}})
 	must(t, err)
 	for _, value := range []string{canary, "overwritten"} { // The second Open flushes the canary.
-		db, err := storage.Open(storage.Config{Dir: filepath.Join(dir, datadir.Store), Keys: keys, MemTableBytes: 1 << 20})
+		db, err := storage.Open(storage.Config{Dir: filepath.Join(dir, "store"), Keys: keys, MemTableBytes: 1 << 20})
 		must(t, err)
 		must(t, errors.Join(db.Commit([]entity.Write{{Key: []byte("a"), Val: []byte(value)}}), db.Close()))
 	}
