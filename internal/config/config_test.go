@@ -16,6 +16,7 @@ import (
 	"kith/gateway/httpapi"
 	"kith/internal/backup"
 	"kith/internal/service/files"
+	"kith/storage/keyring"
 )
 
 func must(t testing.TB, err error) {
@@ -70,6 +71,10 @@ tcp = "127.0.0.1:9003"
 http = "[::1]:9001"
 internal = ":9002"
 
+[encryption]
+enabled = false
+holders.kms.command = ["/etc/kith/kms", "eu"]
+
 [storage]
 cache_bytes = "1GiB"
 mem_table_bytes = 33554432
@@ -120,9 +125,10 @@ func TestLoad_FileSetsEveryType(t *testing.T) {
 	}
 	other, _ := policy.Profile("easemob")
 	want := Config{
-		DataDir: "/var/lib/kith",
-		Listen:  Listen{WS: "127.0.0.1:9000", TCP: "127.0.0.1:9003", HTTP: "[::1]:9001", Internal: ":9002"},
-		Storage: Storage{1 << 30, 32 << 20, 0, 24 * time.Hour},
+		DataDir:    "/var/lib/kith",
+		Listen:     Listen{WS: "127.0.0.1:9000", TCP: "127.0.0.1:9003", HTTP: "[::1]:9001", Internal: ":9002"},
+		Encryption: keyring.Config{Holders: map[string]keyring.HolderConfig{"kms": {Command: []string{"/etc/kith/kms", "eu"}}}},
+		Storage:    Storage{1 << 30, 32 << 20, 0, 24 * time.Hour},
 		Operator: Operator{
 			Socket: "/run/kith/operator.sock", Names: []string{"kith"},
 			MetricsTokenFile: "/etc/kith/metrics.token",
