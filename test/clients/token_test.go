@@ -1,18 +1,18 @@
 package clients
 
 import (
-	"context"
 	"crypto/ed25519"
+	"crypto/x509"
 	"encoding/base64"
 	"encoding/json"
+	"encoding/pem"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
-	"kith/gateway/auth"
-	"kith/internal/config"
+	"kith/internal/datadir/datadirtest"
 )
 
 // claims are the claims of a token.
@@ -38,10 +38,18 @@ func (s *server) sign(t testing.TB, tenant string, c claims) string {
 
 func (s *server) key(t testing.TB, tenant string) ed25519.PrivateKey {
 	t.Helper()
-	cfg := config.Config{DataDir: s.data()}
-	must(t, cfg.Unlock(context.Background()))
-	private, err := auth.ReadOwnKey(cfg.Keyring, auth.OwnKeyPath(s.data(), tenant))
+	path := filepath.Join(s.data(), "keys", tenant+".key")
+	text := datadirtest.ReadDecrypted(t, path)[path]
+	var der []byte
+	if block, _ := pem.Decode(text); block != nil {
+		der = block.Bytes
+	}
+	key, err := x509.ParsePKCS8PrivateKey(der)
 	must(t, err)
+	private, ok := key.(ed25519.PrivateKey)
+	if !ok {
+		t.Fatalf("the key of %s is %T, want Ed25519", tenant, key)
+	}
 	return private
 }
 

@@ -4,6 +4,7 @@ package datadirtest
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"io"
 	"io/fs"
@@ -120,7 +121,7 @@ func findKeyring(t testing.TB, path string) *keyring.Keyring {
 	for dir := path; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
 		keyFile := filepath.Join(dir, defaultKeyFile)
 		if _, err := os.Stat(keyFile); err == nil {
-			keys, err := keyring.Open(t.Context(), dir, keyring.Holders{ByName: map[string]keyring.Holder{"default": keyring.FileHolder(keyFile)}})
+			keys, err := keyring.Open(context.Background(), dir, keyring.Holders{ByName: map[string]keyring.Holder{"default": keyring.FileHolder(keyFile)}})
 			must(t, err)
 			return keys
 		}
