@@ -84,12 +84,14 @@ var imports = map[string]string{
 	// Only for tests: no package may import it.
 	"internal/service/botapi/parsemode": "",
 
+	"internal/datadir/datadirtest": "storage/cryptfs storage/keyring",
+
 	"gateway/httpapi/httpapitest": "actors/entity actors/feature actors/pb actors/policy gateway/auth gateway/httpapi gateway/ratelimit",
 
 	"internal/cli":                 anything,
 	"internal/config":              anything,
 	"internal/datadir":             anything,
-	"internal/backup":              "storage storage/keyfile storage/objects internal/datadir",
+	"internal/backup":              "storage storage/keyfile storage/keyring storage/objects internal/datadir",
 	"internal/demo":                anything,
 	"internal/export":              "actors/conversation actors/user actors/entity actors/pb gateway/wire internal/legal",
 	"internal/legal":               "actors/entity actors/pb actors/policy",
