@@ -111,6 +111,7 @@ func TestKeyring_PlainClusterReplacesNodesOneByOne(t *testing.T) {
 		holder := filepath.Join(datadir.Keys, sender.Config.Cluster.Name+".key")
 		must(t, keyring.MakeKeyFile(filepath.Join(sender.Dir, holder)))
 		old.Close(t)
+		servertest.Eventually(t, "the old node is removed", func() bool { return sender.Host.Remove(old.Config.Cluster.Name) == nil })
 		s := startNode(t, t.TempDir(), old.Config.Cluster.Name, sender.invite(t)...)
 		nodes[i] = s
 		awaitHealthy(t, nodes...)
