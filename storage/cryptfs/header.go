@@ -37,10 +37,14 @@ const (
 	fileKeyBytes = 32
 )
 
+// saltSource is the system's generator. The Raft simulation replaces rand.Reader with a seeded stream, which
+// Pebble's background goroutines must not consume.
+var saltSource = rand.Reader
+
 func newHeader(key keyring.Key) (h header, block cipher.Block) {
 	copy(h[:], magic)
 	binary.BigEndian.PutUint32(h[keyIDOffset:], uint32(key.ID))
-	_, _ = rand.Read(h[saltOffset:reservedOffset]) // It never fails.
+	_, _ = io.ReadFull(saltSource, h[saltOffset:reservedOffset]) // It never fails.
 	block, check := h.derive(key)
 	copy(h[checkOffset:], check)
 	binary.BigEndian.PutUint32(h[crcOffset:], crc32.ChecksumIEEE(h[:crcOffset]))

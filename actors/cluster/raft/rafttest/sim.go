@@ -11,6 +11,8 @@ package rafttest
 
 import (
 	"container/heap"
+	cryptorand "crypto/rand"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"hash"
@@ -79,7 +81,11 @@ type Sim struct {
 
 // New returns a Sim without members. t must not be parallel: etcd's Raft draws its timeouts from crypto/rand.
 func New(t *testing.T, o Options) *Sim {
-	cryptotest.SetGlobalRandom(t, o.Seed)
+	cryptotest.SetGlobalRandom(t, o.Seed) // Its cleanup restores cryptorand.Reader.
+	// Raft gets its own stream, because encrypted stores draw salts and nonces at unpredictable times.
+	var seed [32]byte
+	binary.LittleEndian.PutUint64(seed[:], o.Seed)
+	cryptorand.Reader = rand.NewChaCha8(seed)
 	if o.Counts == nil {
 		o.Counts = Counts{}
 	}
