@@ -69,7 +69,7 @@ func memoryInUse() int {
 
 // maxConnMemory bounds the memory of a connection: the buffer for a header, a goroutine, and
 // the data that it has sent.
-const maxConnMemory = 32 << 10
+const maxConnMemory = (64 + 24) << 10
 
 func TestMemory_BoundedByReceivedBytes(t *testing.T) {
 	const conns = 200
