@@ -79,6 +79,9 @@ func socketAt(ctx context.Context, address string) (string, error) {
 	if socket := resp.Header.Get(socketHeader); socket != "" {
 		return socket, nil
 	}
+	if resp.StatusCode == http.StatusServiceUnavailable {
+		return "", fmt.Errorf("the server has not started; http://%s/readyz shows what it is waiting for", address)
+	}
 	return "", fmt.Errorf("the process listening on %s is not the internal listener of a Kith server", address)
 }
 

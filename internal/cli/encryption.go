@@ -102,7 +102,7 @@ type EncryptionRewrapCmd struct{ EncryptionFlags }
 func (EncryptionRewrapCmd) Help() string {
 	return "Examples:\n\n  kith encryption rewrap\n\n" +
 		"Edit [encryption] in the server's configuration file, and run this command before you restart the server. The server " +
-		"rereads the file, and splits a new root key among the holders. If any holder fails, nothing changes."
+		"rereads the file, splits a new root key among the holders, and rotates the data key. If any holder fails, nothing changes."
 }
 
 // Run implements `kith encryption rewrap`.
@@ -114,7 +114,8 @@ func (c *EncryptionRewrapCmd) Execute(out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	return c.print(out, "Rewrapped the keyring. Existing backups still need the previous holders' keys: keep those keys, but not on the data disk.", status)
+	return c.print(out, "Rewrapped the keyring, and started to rotate the data key.\n"+
+		"Existing backups still need the previous holders' keys: keep those keys, but not on the data disk.", status)
 }
 
 // EncryptionKeygenCmd creates a key file.

@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -70,7 +71,12 @@ func TestEncryptionRewrap_AppliesCurrentConfiguration(t *testing.T) {
 	s.Reload()
 	wantText(t, fmt.Sprint(s.Notices()), "Run kith encryption rewrap")
 	s.wantPrivacyText(t, "key on the same disk")
-	must(t, rewrap.Execute(io.Discard))
+	exposed, moved := s.DB.Keys().Active().ID, filepath.Join(t.TempDir(), "old.key")
+	wantText(t, outputOf(t, rewrap), "Move the previous key")
+	s.wantPrivacyText(t, "key on the same disk")
+	must(t, os.Rename(s.Config.DefaultKeyFile(), moved))
+	original.ByName[config.DefaultHolder] = keyring.FileHolder(moved)
+	outputOf(t, &EncryptionStatusCmd{s.encryptionFlags()})
 	s.wantPrivacyText(t, "keeps the key separately")
 	if notices := fmt.Sprint(s.Notices()); strings.Contains(notices, "restart") || strings.Contains(notices, datadir.EncryptionKeyFile) {
 		t.Errorf("outdated notices after a rewrap: %s", notices)
@@ -80,6 +86,9 @@ func TestEncryptionRewrap_AppliesCurrentConfiguration(t *testing.T) {
 	wantText(t, outputOf(t, rewrap), "3 available, 2 required")
 	s.wantPrivacyText(t, "2 of the 3 parts")
 	wantText(t, outputOf(t, &AuditListCmd{AuditFlags: AuditFlags{AdminFlags: s.adminFlags(), Server: true}, Limit: 9}), "encryption.rewrap", "2 of a, b, c")
+	servertest.Eventually(t, "the data key that older backups contain is dropped", func() bool {
+		return !slices.Contains(s.DB.Keys().IDs(), exposed)
+	})
 	s.Close(t)
 	_, err = keyring.Open(t.Context(), s.Dir, original)
 	servertest.WantError(t, "the previous key", err, "cannot unlock")
@@ -118,9 +127,27 @@ func TestEncryptionCommands_ExplainUnencryptedStore(t *testing.T) {
 	s := startServer(t, t.TempDir(), "encryption.enabled=false")
 	s.wantPrivacyText(t, "encrypt the data that it stores. Anyone")
 	s.Upload(t, "ann", "a.txt", "hello")
+	s.AwaitSettled()
 	wantText(t, outputOf(t, &EncryptionStatusCmd{EncryptionFlags{s.adminFlags(), true}}), `"protection":"none"`, `"plaintext_files":1`)
 	servertest.WantError(t, "rotate", (&EncryptionRotateCmd{s.encryptionFlags()}).Execute(io.Discard), "kith restore --encrypt")
 	servertest.WantError(t, "rewrap", (&EncryptionRewrapCmd{s.encryptionFlags()}).Execute(io.Discard), "kith restore --encrypt")
+}
+
+func TestEncryption_DisclosesUnconvertedFiles(t *testing.T) {
+	t.Parallel()
+	s := startServer(t, t.TempDir())
+	s.Files.EncryptAtRest = false
+	s.Upload(t, "ann", "a.txt", "hello")
+	s.AwaitSettled()
+	s.Close(t)
+	s = startServer(t, s.Dir)
+	warns := func() bool { return strings.Contains(fmt.Sprint(s.Notices()), "files are not encrypted") }
+	servertest.Eventually(t, "the console warns", warns)
+	s.wantPrivacyText(t, "some older files")
+	wantText(t, outputOf(t, &BackupCmd{AdminFlags: s.adminFlags()}), "kith files check --encrypt")
+	if outputOf(t, &FilesCheckCmd{AdminFlags: s.adminFlags(), Encrypt: true}); warns() {
+		t.Error("the console still warns after the conversion")
+	}
 }
 
 func TestEncryptionRotate_KeepsOldKeyAfterFailure(t *testing.T) {

@@ -19,7 +19,8 @@ const (
 // AtRest describes how a server encrypts stored data.
 type AtRest struct {
 	Protection         Protection
-	Threshold, Holders int // Threshold of the Holders unlock the keyring
+	Threshold, Holders int  // Threshold of the Holders unlock the keyring
+	PlaintextFiles     bool // some uploaded files predate the encryption
 }
 
 var atRestNotices = map[Protection]string{
@@ -30,6 +31,8 @@ var atRestNotices = map[Protection]string{
 	KeySplit: "This server encrypts the data that it stores, and splits the key into parts. " +
 		"A copy of the data or a backup can’t be read without at least %d of the %d parts.",
 }
+
+const plaintextFilesNotice = "This doesn’t apply to some older files, which aren’t encrypted yet."
 
 // translators caches the result of Translator by language, because notice runs for every request.
 var translators sync.Map
@@ -42,7 +45,10 @@ func (a AtRest) notice(language string) string {
 	}
 	text := translate.(func(string) string)(atRestNotices[a.Protection])
 	if a.Protection == KeySplit {
-		return fmt.Sprintf(text, a.Threshold, a.Holders)
+		text = fmt.Sprintf(text, a.Threshold, a.Holders)
+	}
+	if a.PlaintextFiles {
+		text += " " + translate.(func(string) string)(plaintextFilesNotice)
 	}
 	return text
 }

@@ -48,7 +48,7 @@ func (o Operator) Backup(name string) (location string, copied httpapi.BackupFil
 }
 
 // KeyReminder implements httpapi.Admin.
-func (o Operator) KeyReminder() string { return o.keyConfig().KeyReminder() }
+func (o Operator) KeyReminder() string { return o.backupWarning() }
 
 // parseBackupName validates a backup name, or a path in the backup directory, and returns the name.
 func (n *Node) parseBackupName(name string) (string, error) {

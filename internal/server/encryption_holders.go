@@ -2,7 +2,6 @@ package server
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"maps"
 	"net/url"
@@ -37,6 +36,8 @@ type holderState struct {
 	atRest    atomic.Pointer[legal.AtRest]
 	lastProbe atomic.Pointer[holderProbe] // nil until the first probe has finished
 	rewrapDue atomic.Bool                 // the last reload found different holders
+
+	plaintextFiles atomic.Bool // the store is encrypted, but some uploaded files were not at the last count
 }
 
 // holderProbe is the result of checking all key holders.
@@ -57,7 +58,11 @@ func (n *Node) openHolders() error {
 	return n.Metrics.Register(encryptionCollector{n})
 }
 
-func (n *Node) atRest() legal.AtRest { return *n.holders.atRest.Load() }
+func (n *Node) atRest() legal.AtRest {
+	atRest := *n.holders.atRest.Load()
+	atRest.PlaintextFiles = n.holders.plaintextFiles.Load()
+	return atRest
+}
 
 // keyConfig returns n.Config with the key holders that are in effect.
 func (n *Node) keyConfig() config.Config {
@@ -80,26 +85,31 @@ func (n *Node) assessProtection() *legal.AtRest {
 	if keys == nil {
 		return &legal.AtRest{Protection: legal.NotEncrypted}
 	}
-	onDisk, usesDefault := 0, false
+	onDisk := 0
 	for _, h := range n.holderSettings() {
-		usesDefault = usesDefault || h.File == n.Config.DefaultKeyFile()
 		// The default key is still in every disk snapshot, even if the file has just been lost.
 		if n.isOnDataDisk(h) || h.File == n.Config.DefaultKeyFile() && isMissing(h.File) {
 			onDisk++
 		}
 	}
-	// The operator may have copied the default key to another disk instead of moving it.
-	leftover := keyring.Holders{ByName: map[string]keyring.Holder{"": keyring.FileHolder(n.Config.DefaultKeyFile())}}
-	if !usesDefault && keys.Probe(context.Background(), leftover)[""] == nil {
-		onDisk++
-	}
 	atRest := &legal.AtRest{Protection: legal.KeyElsewhere, Threshold: keys.Threshold(), Holders: len(keys.HolderNames())}
-	if onDisk >= atRest.Threshold {
+	if onDisk >= atRest.Threshold || n.hasLeftoverKey() {
 		atRest.Protection = legal.KeyOnDisk
 	} else if atRest.Threshold > 1 {
 		atRest.Protection = legal.KeySplit
 	}
 	return atRest
+}
+
+// hasLeftoverKey reports whether the default key file is still in the data directory after other holders have
+// replaced it. It opens all older backups, and the keyring too if it was copied instead of moved.
+func (n *Node) hasLeftoverKey() bool {
+	for _, h := range n.holderSettings() {
+		if h.File == n.Config.DefaultKeyFile() {
+			return false
+		}
+	}
+	return !isMissing(n.Config.DefaultKeyFile())
 }
 
 func isMissing(path string) bool {
@@ -116,7 +126,10 @@ func (n *Node) isOnDataDisk(h keyring.HolderConfig) bool {
 
 // runHolderProbes checks the key holders at startup and then periodically, until the node stops.
 func (n *Node) runHolderProbes() {
-	for n.DB.Keys() != nil && n.checkRunning() == nil {
+	for first := true; n.DB.Keys() != nil && n.checkRunning() == nil; first = false {
+		if first || n.holders.plaintextFiles.Load() { // Another node may have converted them.
+			_, _, _ = n.countPlaintextFiles() // The store reports its own read errors.
+		}
 		if n.probeHolders() {
 			n.sleep(holderProbeInterval)
 		} else {
@@ -178,7 +191,7 @@ func (n *Node) reloadHolders(cfg config.Config) {
 	}
 }
 
-// rewrap splits a new root key among the holders that are in the configuration file now.
+// rewrap splits a new root key among the holders that are in the configuration file now, and starts a rotation.
 func (o Operator) rewrap(operator string, _ struct{}) (none httpapi.EncryptionStatus, err error) {
 	if o.DB.Keys() == nil {
 		return none, errStoreNotEncrypted
@@ -214,7 +227,9 @@ func (n *Node) replaceHolders(next config.Config) error {
 	}
 	n.holders.settings.Store(&next.Encryption)
 	n.holders.rewrapDue.Store(false)
-	return nil
+	// The previous holders can still get the current data key from any backup, so replace that too.
+	defer n.wakeRotation()
+	return n.DB.Keys().Rotate()
 }
 
 // recordKeyChange writes an audit entry. In a cluster, the entry names the node, because each has its own keyring.

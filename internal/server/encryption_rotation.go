@@ -57,17 +57,21 @@ func (o Operator) startRotation(operator string, _ struct{}) (none httpapi.Encry
 	}
 	o.backups.running.Lock()
 	defer o.backups.running.Unlock()
-	if len(keys.IDs()) == 1 { // With a third key, finishRotation would drop the key that it has just used.
+	if len(keys.IDs()) == 1 {
 		if err := keys.Rotate(); err != nil {
 			return none, err
 		}
 	}
-	o.rotation.failure.Store(nil)
+	o.wakeRotation()
+	return o.encryptionStatus()
+}
+
+func (n *Node) wakeRotation() {
+	n.rotation.failure.Store(nil)
 	select {
-	case o.rotation.wake <- struct{}{}:
+	case n.rotation.wake <- struct{}{}:
 	default:
 	}
-	return o.encryptionStatus()
 }
 
 // runRotations finishes each rotation, including one that was interrupted by a restart, until the node stops.
@@ -92,8 +96,8 @@ func (n *Node) runRotations() {
 
 // finishRotation rewrites everything that uses an old data key, and then drops the old keys. It is idempotent.
 func (n *Node) finishRotation(ctx context.Context, keys *keyring.Keyring) error {
-	began := time.Now()
-	n.Log.Info("re-encrypting with a new data key", "key_id", keys.Active().ID.String())
+	began, target := time.Now(), keys.Active().ID
+	n.Log.Info("re-encrypting with a new data key", "key_id", target.String())
 	for name, store := range n.encryptedStores() {
 		if err := store.Reencrypt(ctx); err != nil {
 			return fmt.Errorf("re-encrypt the %s: %w", name, err)
@@ -105,6 +109,9 @@ func (n *Node) finishRotation(ctx context.Context, keys *keyring.Keyring) error 
 	}
 	n.backups.running.Lock()
 	defer n.backups.running.Unlock()
+	if keys.Active().ID != target { // A rewrap has added a newer key, and has requested another pass.
+		return nil
+	}
 	if err := datadir.ResealSecrets(n.Config.DataDir, keys, keys); err != nil {
 		return fmt.Errorf("re-encrypt the secret files: %w", err)
 	}

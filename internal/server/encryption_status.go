@@ -1,9 +1,9 @@
 package server
 
 import (
-	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/prometheus/client_golang/prometheus"
 
@@ -38,9 +38,25 @@ func (o Operator) checkEncryption(_ string, req httpapi.EncryptionRequest) (http
 	if err != nil || !req.CountFiles {
 		return status, err
 	}
-	rows := o.DB.Snapshot()
-	status.PlaintextFiles, status.PlaintextBytes, err = feature.PlaintextObjects(o.Host.Registry, rows)
-	return status, errors.Join(err, rows.Close())
+	status.PlaintextFiles, status.PlaintextBytes, err = o.countPlaintextFiles()
+	return status, err
+}
+
+// countPlaintextFiles scans the store, and updates the privacy text.
+func (n *Node) countPlaintextFiles() (files, bytes uint64, err error) {
+	if files, bytes, err = feature.PlaintextObjects(n.Host.Registry, n.DB); err == nil {
+		n.holders.plaintextFiles.Store(files > 0 && n.DB.Keys() != nil)
+	}
+	return files, bytes, err
+}
+
+// backupWarning returns the reasons why a new backup may be unprotected or impossible to restore, or "".
+func (n *Node) backupWarning() string {
+	warning := n.keyConfig().KeyReminder()
+	for _, notice := range n.encryptionNotices() {
+		warning += " " + notice.What + ". " + notice.Why
+	}
+	return strings.TrimSpace(warning)
 }
 
 func (n *Node) encryptionStatus() (httpapi.EncryptionStatus, error) {
@@ -51,6 +67,12 @@ func (n *Node) encryptionStatus() (httpapi.EncryptionStatus, error) {
 	}
 	if n.DB.Keys() == nil {
 		return status, nil
+	}
+	if atRest.PlaintextFiles {
+		status.Summary += " This does not yet apply to some uploaded files."
+	}
+	if n.hasLeftoverKey() {
+		status.Summary += " Move the previous key, " + n.Config.DefaultKeyFile() + ", off this disk."
 	}
 	if probe := n.holders.lastProbe.Load(); probe != nil {
 		status.Holders, status.Available, status.CheckedAt = probe.holders, probe.available, probe.at
@@ -87,6 +109,9 @@ func (n *Node) encryptionNotices() (all []monitor.Notice) {
 				add("The key holder “"+h.Name+"” is unavailable", "Error: "+h.Error+".")
 			}
 		}
+	}
+	if n.holders.plaintextFiles.Load() {
+		add("Some uploaded files are not encrypted", "They are also readable in backups. Run kith files check --encrypt.")
 	}
 	if n.holders.rewrapDue.Load() {
 		add("The changed key holders are not in effect", "Run kith encryption rewrap before you restart the server.")

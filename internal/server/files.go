@@ -261,7 +261,7 @@ func (n *Node) readObjects(req httpapi.FilesCheckRequest, done *files.CheckResul
 	if err := n.Host.CatchUp(); err != nil {
 		return err
 	}
-	left, _, err := feature.PlaintextObjects(n.Host.Registry, n.DB)
+	left, _, err := n.countPlaintextFiles()
 	done.Plaintext = int64(left)
 	return err
 }

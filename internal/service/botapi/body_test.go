@@ -3,17 +3,18 @@ package botapi
 import (
 	"errors"
 	"io"
-	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
 	"kith/actors/entity"
+	"kith/storage/objects"
 )
 
 func newTestForm(t *testing.T, budget *spoolBudget, owner uint64) *form {
 	f := (&request{}).newForm()
 	f.newSpool = func() (*spool, error) {
-		file, err := os.CreateTemp(t.TempDir(), "")
+		file, err := objects.OpenDraft(filepath.Join(t.TempDir(), "spool"), objects.NewKey(), 0)
 		return &spool{file: file, budget: budget, owner: entity.Ref{ID: owner}}, err
 	}
 	return f

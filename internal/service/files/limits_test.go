@@ -14,6 +14,7 @@ import (
 	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/internal/media"
+	"kith/storage/objects"
 )
 
 func newService(t *testing.T, transfers int) *Service {
@@ -116,7 +117,7 @@ func TestCleaner_ChargesVideoTimeToOwner(t *testing.T) {
 	video := "\x00\x00\x00\x10ftypisom\x00\x00\x00\x00" + strings.Repeat("\x00\x00\x00\x08free", 1<<20)
 	err := os.WriteFile(path, []byte(video), 0o600)
 	if err == nil {
-		u.file, err = os.OpenFile(path, os.O_RDWR, 0)
+		u.file, err = objects.OpenDraft(path, nil, int64(len(video)))
 	}
 	if err != nil {
 		t.Fatal(err)
