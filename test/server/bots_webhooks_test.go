@@ -121,7 +121,7 @@ func TestBotWebhooks_RetriesInOrderWithoutRedirects(t *testing.T) {
 	deleted := s.SendText(t, "ann", chat, "deleted")
 	s.SendText(t, "ann", chat, "last")
 	private := newBotEndpoint(t)
-	e.next("first").answer <- http.RedirectHandler(private.URL, 307).ServeHTTP
+	e.next("first").answer <- http.RedirectHandler(private.URL, http.StatusTemporaryRedirect).ServeHTTP
 
 	retry := e.next("first")
 	wantContains(t, "the last error", b.webhookInfo().LastErrorMessage, "Wrong response from the webhook: 307 Temporary Redirect")
