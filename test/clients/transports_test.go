@@ -258,8 +258,6 @@ var trials = []accessCase{
 	{"Timers.Scheduled", of(nil), "ok ok ok ok not_found"},
 	{"Timers.ChangeScheduled", of(object{"id": 1, "content": text("other")}), "ok not_found not_found not_found not_found"},
 	{"Timers.CancelScheduled", of(object{"id": 1}), "ok not_found not_found not_found not_found"},
-	{"Sponsored.Get", of(nil), "ok ok ok ok ok"},
-	{"Sponsored.Record", of(object{"campaign_id": 1, "action": "VIEW"}), "ok ok ok ok ok"},
 	{"Sponsored.GetTopic", of(nil), "invalid invalid invalid not_found not_found"},
 	{"Sponsored.SetTopic", of(object{"language": "en"}), "invalid invalid invalid not_found not_found"},
 	{"Channels.Change", of(object{"signatures": true}), "invalid invalid invalid not_found not_found"},
@@ -507,7 +505,7 @@ func TestTransports_CoverEveryConversationMethod(t *testing.T) {
 		tried[trial.method] = true
 	}
 	for name, fields := range listed {
-		httpOnly := name == "Mailbox.Send" || name == "Inline.Query" // Their own tests check access.
+		httpOnly := slices.Contains([]string{"Mailbox.Send", "Inline.Query", "Sponsored.Get", "Sponsored.Record"}, name) // Their own tests check access.
 		if slices.Contains(fields, "conversation_id") && !tried[name] && !httpOnly {
 			t.Errorf("%s names a conversation, and nobody tries who may call it", name)
 		}
