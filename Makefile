@@ -34,6 +34,10 @@ generate: ## regenerate code and the API reference from the .proto files
 web: ## rebuild web/dist from web/src
 	@$(SCRIPTS)/web
 
+sdk-typescript: ## pack the TypeScript SDK as bin/kith-sdk.tgz
+	@$(SCRIPTS)/npm-install web
+	node sdk/typescript/pack.mjs bin/kith-sdk.tgz
+
 check: lint check-generated ## run the linters and check the generated code
 
 lint: ## run gofmt, go vet and staticcheck
@@ -56,7 +60,7 @@ test-all: ## run everything that CI runs: test, then test-slow
 	@$(MAKE) --keep-going test test-slow
 
 nightly: ## run all Go tests under the race detector, long simulations, fuzzing and the soak test
-	@$(MAKE) --keep-going race sim cluster-sim fuzz soak broadcast FOR=$(or $(FOR),1h) FUZZTIME=$(or $(FUZZTIME),5m)
+	@$(MAKE) --keep-going race sim cluster-sim fuzz soak broadcast endurance FOR=$(or $(FOR),1h) FUZZTIME=$(or $(FUZZTIME),5m)
 
 broadcast: ## kill a server while it sends a notice to USERS=100000 users
 	cd test/clients && $(GO_TEST) -v -count 1 -timeout 1h -run TestServiceMessages_SurviveKill . -notice-users $(or $(USERS),100000)
@@ -69,6 +73,12 @@ race: ## run Go tests with the race detector; accepts PKG and ONLY
 
 clients: build ## test with unmodified third-party clients
 	@$(SCRIPTS)/test clients
+
+conformance: build ## test the SDKs through a faulty proxy; SDKS="go kotlin", ONLY=outbox/offline
+	@$(SCRIPTS)/conformance -run '$(value ONLY)' $(FLAGS)
+
+endurance: build ## send 10,000 messages with the SDKs, through 200 cuts and 20 kills; SEED=n
+	@$(SCRIPTS)/conformance -v -run '^endurance$$' -messages 10000 -seed $(or $(SEED),$$(date +%s)) $(FLAGS)
 
 interop: build ## install real models and other large tools, and test against them; ONLY=llama
 	@$(SCRIPTS)/interop $(ONLY)
@@ -118,4 +128,4 @@ compare: build ## compare Kith with other servers (bench/peers); FLAGS="--server
 	bin/kith load compare --out bin/compare $(FLAGS)
 
 clean: ## remove binaries, test results and npm packages
-	rm -rf bin {web,test/clients,test/docs}/node_modules
+	rm -rf bin {web,test/clients,test/docs}/node_modules sdk/kotlin/*/target

@@ -71,11 +71,9 @@ var imports = map[string]string{
 
 	"gateway/auth":           "actors/entity actors/pb actors/phonenumber actors/policy storage/keyfile storage/keyring",
 	"gateway/certs":          "storage/keyfile storage/keyring",
-	"gateway/client":         "actors/entity actors/pb gateway/wire",
-	"gateway/client/e2ee":    "actors/entity actors/pb gateway/client gateway/wire",
-	"gateway/client/phone":   "geo",
+	"gateway/client":         "actors/entity actors/pb gateway/wire sdk/go/transport",
 	"gateway/httpapi":        "actors/entity actors/pb actors/policy actors/invoke gateway/wire gateway/auth gateway/ratelimit",
-	"gateway/ratelimit":      "actors/entity actors/policy",
+	"gateway/ratelimit":      "actors/entity actors/tenancy actors/policy",
 	"gateway/session":        "actors/entity actors/pb actors/policy gateway/wire gateway/auth gateway/ratelimit",
 	"gateway/socket":         "actors/entity actors/pb gateway/wire gateway/ratelimit gateway/session gateway/socket/tlsloop",
 	"gateway/socket/tlsloop": "",
@@ -83,6 +81,7 @@ var imports = map[string]string{
 
 	// Only for tests: no package may import it.
 	"internal/service/botapi/parsemode": "",
+	"internal/service/easemob/payload":  "actors/entity actors/pb actors/conversation",
 
 	"internal/datadir/datadirtest": "storage/cryptfs storage/keyring",
 
@@ -93,9 +92,11 @@ var imports = map[string]string{
 	"internal/datadir":             anything,
 	"internal/backup":              "storage storage/keyfile storage/keyring storage/objects internal/datadir",
 	"internal/demo":                anything,
+	"internal/e2ee":                "actors/entity actors/pb gateway/client gateway/wire",
 	"internal/export":              "actors/conversation actors/user actors/entity actors/pb gateway/wire internal/legal",
 	"internal/legal":               "actors/entity actors/pb actors/policy",
 	"internal/legal/processors":    "actors/pb gateway/ratelimit internal/legal",
+	"internal/livekit":             "internal/outbound",
 	"internal/llm":                 "actors/entity storage/keyfile internal/outbound",
 	"internal/llm/fake":            "actors/entity internal/llm",
 	"internal/llm/moderation":      "actors/text internal/llm internal/outbound internal/legal/processors",
@@ -104,19 +105,24 @@ var imports = map[string]string{
 	"internal/outbound":            "",
 	"internal/payment":             "",
 	"internal/payment/fake":        "internal/payment",
+	"internal/phone":               "geo",
 	"internal/server":              anything,
 	"internal/service/aiapi":       "actors/entity actors/pb internal/service/assistants gateway/httpapi internal/llm internal/legal/processors internal/llm/moderation",
+	"internal/service/apps":        "actors/entity actors/feature/ actors/pb actors/policy actors/invoke actors/tenancy gateway/httpapi gateway/ratelimit gateway/wire internal/config internal/export internal/service/premium internal/workgroup",
 	"internal/service/assistants":  "actors/entity actors/tenancy internal/outbound actors/pb actors/conversation actors/invoke internal/llm internal/legal/processors internal/llm/moderation internal/workgroup",
 	"internal/service/botapi":      "actors/entity actors/tenancy actors/pb actors/policy actors/conversation actors/invoke gateway/httpapi gateway/ratelimit internal/outbound actors/trust internal/service/files internal/service/botapi/parsemode storage/objects actors/user actors/feature/ internal/workgroup internal/media",
 	"internal/service/calendars":   "actors/entity actors/pb actors/conversation gateway/httpapi gateway/ratelimit",
+	"internal/service/calls":       "actors/entity actors/pb actors/cluster actors/invoke gateway/httpapi internal/turnrelay internal/livekit internal/outbound storage/keyfile",
 	"internal/service/console":     "actors/entity actors/tenancy actors/pb actors/policy actors/user actors/conversation actors/cluster storage internal/backup internal/legal gateway/httpapi internal/monitor internal/service/webhooks internal/service/signin actors/trust gateway/wire",
 	"internal/service/review":      "actors/entity actors/pb actors/invoke actors/tenancy internal/llm/moderation internal/outbound internal/workgroup",
+	"internal/service/easemob":     "actors/entity actors/tenancy actors/pb actors/policy actors/user actors/conversation gateway/auth gateway/httpapi gateway/ratelimit internal/service/files internal/service/signin internal/service/webhooks internal/service/easemob/payload",
 	"internal/service/exports":     "actors/entity gateway/httpapi gateway/ratelimit gateway/wire",
 	"internal/service/diagnostics": "actors/entity actors/pb actors/feature/ actors/invoke gateway/httpapi gateway/ratelimit",
 	"internal/service/files":       "actors/entity actors/tenancy actors/pb actors/policy gateway/httpapi storage/keyfile gateway/ratelimit internal/media internal/outbound internal/legal/processors storage/objects internal/workgroup",
 	"internal/service/holds":       "actors/entity actors/pb actors/invoke gateway/httpapi internal/service/files internal/workgroup",
 	"internal/service/payments":    "actors/entity actors/pb actors/user actors/feature/ actors/invoke gateway/httpapi gateway/ratelimit internal/legal internal/legal/processors internal/outbound internal/payment internal/workgroup",
 	"internal/service/mailbox":     "actors/entity actors/pb actors/invoke gateway/httpapi gateway/ratelimit",
+	"internal/service/metering":    "actors/entity actors/pb actors/policy actors/invoke actors/tenancy",
 	"internal/service/previews":    "actors/entity actors/pb actors/conversation actors/invoke gateway/httpapi gateway/ratelimit internal/outbound internal/service/files",
 	"internal/service/premium":     "actors/entity actors/pb actors/policy actors/invoke actors/tenancy gateway/httpapi gateway/ratelimit internal/outbound internal/payment internal/workgroup",
 	"internal/service/publicpages": "actors/entity actors/pb actors/conversation geo gateway/httpapi gateway/ratelimit internal/legal internal/legal/processors internal/service/files",
@@ -124,22 +130,28 @@ var imports = map[string]string{
 	"internal/service/signin":      "actors/entity actors/tenancy actors/pb actors/policy actors/user actors/phonenumber actors/invoke gateway/auth gateway/ratelimit gateway/httpapi internal/outbound internal/workgroup internal/legal/processors",
 	"internal/service/sponsored":   "actors/entity actors/pb actors/invoke gateway/httpapi gateway/ratelimit",
 	"internal/service/translate":   "actors/entity actors/tenancy gateway/auth internal/outbound actors/pb actors/conversation actors/invoke internal/service/files gateway/httpapi internal/media internal/llm internal/legal/processors internal/llm/moderation",
-	"internal/service/webhooks":    "actors/entity actors/tenancy actors/pb gateway/wire actors/invoke internal/outbound internal/legal/processors internal/workgroup",
+	"internal/service/webhooks":    "actors/entity actors/tenancy actors/pb gateway/wire actors/invoke internal/outbound internal/legal/processors internal/service/easemob/payload internal/workgroup",
+	"internal/turnrelay":           "gateway/ratelimit",
 	"internal/workgroup":           "",
 
 	".":             "actors/entity internal/cli", // The package that the main of a server calls.
 	"bench":         anything,
 	"cmd":           ".",
-	"docs":          "actors/entity actors/pb actors/policy web",
+	"docs":          "actors/entity actors/pb actors/policy sdk/proto sdk/typescript web",
 	"docs/example":  ". actors/conversation actors/user actors/entity actors/pb actors/policy docs/example",
 	"servers":       ". actors/conversation actors/user actors/entity actors/pb actors/policy servers", // Copies of the example.
 	"loadtest":      anything,
-	"test/e2eepeer": "actors/pb gateway/client/e2ee",
+	"test/e2eepeer": "actors/pb internal/e2ee",
 	"web":           "",
+
+	"sdk/conformance":  "",
+	"sdk/go/transport": "",
+	"sdk/proto":        "",
+	"sdk/typescript":   "",
 }
 
 // e2eeClient is the only layer that may import the encryption libraries. The server never decrypts.
-const e2eeClient = "gateway/client/e2ee"
+const e2eeClient = "internal/e2ee"
 
 // pureMautrix matches the packages of mautrix that need no C library.
 var pureMautrix = regexp.MustCompile(`^maunium.net/go/mautrix/(id|crypto/(goolm/.*|olm|signatures|canonicaljson))$`)
@@ -171,7 +183,7 @@ var stateless = []string{"actors/conversation", "actors/user", "actors/text", "a
 
 // constants lists the functions and types that may create a variable of a stateless layer.
 // Their values never change.
-var constants = []string{"entity.TableBy", "entity.OneRow", "entity.NewDerived", "policy.NewInt", "policy.NewDuration", "policy.NewBool", "policy.NewPurpose", "entity.Feature", "entity.KindRules", "[]entity.Feature", "entity.DefineError", "errors.New"}
+var constants = []string{"entity.TableBy", "entity.OneRow", "entity.NewDerived", "policy.NewInt", "policy.NewDuration", "policy.NewBool", "policy.NewPurpose", "entity.Feature", "entity.KindRules", "[]entity.Feature", "entity.DefineError", "errors.New", "regexp.MustCompile"}
 
 // source is one Go file by its path from the repository's root.
 type source struct {
@@ -275,6 +287,8 @@ func (c *checker) checkImports() {
 			c.say(i.Pos(), "only %s may import %s", e2eeClient, pkg)
 		case strings.HasPrefix(pkg, "maunium.net/") && !pureMautrix.MatchString(pkg):
 			c.say(i.Pos(), "%s may need libolm or SQLite", pkg)
+		case ours && (pkg == "sdk/go" || pkg == "sdk/go/api"):
+			c.say(i.Pos(), "%s would link a second set of API types; use gateway/client", pkg)
 		case !ours || slices.Contains(strings.Fields(upwardImports[c.layer]), pkg):
 		case level(c.layer) > 0 && level(pkg) > level(c.layer):
 			c.say(i.Pos(), "%s may not import %s, which has a higher level", c.layer, pkg)
@@ -475,8 +489,9 @@ func TestArchitecture_DetectsViolations(t *testing.T) {
 		{"no package may import package kith", "actors/host/x.go", doc + `import "kith"`, []string{"may not import ."}},
 		{"no import points upwards", "loadtest/x.go", doc + `import "kith/internal/server"`, []string{"higher level"}},
 		{"the server may import everything", "internal/server/x.go", doc + `import ("kith/actors/host"; "kith/storage")`, nil},
-		{"the server has no encryption library", "internal/server/x.go", doc + `import "filippo.io/age"`, []string{"only gateway/client/e2ee"}},
-		{"no libolm", "gateway/client/e2ee/x.go", doc + `import "maunium.net/go/mautrix/crypto"`, []string{"libolm"}},
+		{"the server has no encryption library", "internal/server/x.go", doc + `import "filippo.io/age"`, []string{"only internal/e2ee"}},
+		{"the server has one set of types", "internal/cli/x.go", doc + `import "kith/sdk/go/api"`, []string{"second set"}},
+		{"no libolm", "internal/e2ee/x.go", doc + `import "maunium.net/go/mautrix/crypto"`, []string{"libolm"}},
 		{"tests may too", "actors/entity/x_test.go", doc + `import "kith/actors/host"; import "os"; func f() { go f() }`, nil},
 
 		{"no network", "actors/entity/x.go", doc + `import "net/http"`, []string{"imports net/http"}},

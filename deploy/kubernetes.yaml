@@ -14,6 +14,9 @@ data:
     ws = ":8000"
     internal = ":8002"
 
+    [calls]
+    listen = ":3478"
+
     [operator]
     metrics_token_file = "/run/kith/metrics"
 
@@ -110,10 +113,16 @@ spec:
             - {name: KITH_CONFIG, value: /etc/kith/kith.toml}
             - {name: KITH_CLUSTER__NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: KITH_CLUSTER__ADVERTISE, value: "$(KITH_CLUSTER__NAME).kith-nodes:8004"}
+            # Clients connect to the call relay at this name, which must resolve to the machine's public IP address.
+            - {name: MACHINE, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
+            - {name: KITH_CALLS__PUBLIC_ADDRESS, value: "$(MACHINE).calls.example.com"}
           ports:
             - {name: clients, containerPort: 8000}
             - {name: internal, containerPort: 8002}
             - {name: nodes, containerPort: 8004}
+            # The call relay uses host ports instead of a service, because all devices in a call must reach the same pod.
+            - {name: turn-udp, containerPort: 3478, hostPort: 3478, protocol: UDP}
+            - {name: turn-tcp, containerPort: 3478, hostPort: 3478, protocol: TCP}
           # Allow up to 6 hours for startup, because a node does not respond while it downloads the store.
           startupProbe: {httpGet: {path: /healthz, port: internal}, periodSeconds: 2, failureThreshold: 10800}
           livenessProbe: {httpGet: {path: /healthz, port: internal}, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6}

@@ -1,5 +1,5 @@
 // Package docs builds the documentation that a server serves: the API reference, the guides in this
-// directory, /openapi.json and /llms.txt.
+// directory, the public .proto files, /openapi.json and /llms.txt.
 //
 // The reference combines the running server's methods and policy with the comments and effects that
 // `make generate` writes to facts/. Pages are served as Markdown and as HTML. Code blocks that name
@@ -18,6 +18,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/policy"
+	"kith/sdk/typescript"
 	"kith/web"
 )
 
@@ -84,10 +85,15 @@ func (s *site) chapters() []chapter {
 			guide("community", "Build a community with posts, comments, likes and an event."),
 		}},
 		{"How-to guides: apps", []page{
+			guide("sdks", "Choose an SDK for TypeScript, Kotlin or Go, or generate a client for another language."),
 			guide("requests", "Call the API over WebSocket or HTTP, handle errors, and retry safely."),
 			guide("sync", "Keep a client up to date, and catch up after it has been offline."),
 			guide("backend", "Sign tokens on your backend, and call the API with a server key."),
 			guide("webhooks", "Receive events on your backend, and check messages before they are sent."),
+			guide("easemob", "Move a backend from Easemob, and see which endpoints are supported."),
+			guide("easemob-groups", "Manage groups and rooms with Easemob's REST API."),
+			guide("callbacks", "Check, rewrite and receive messages in Easemob's callback format."),
+			guide("easemob-messages", "Send messages, upload files and download the history through Easemob's endpoints."),
 			guide("bots", "Write a bot with any Telegram bot library, and control what it can see."),
 			guide("payments", "Sell goods through a bot, with Stripe's hosted checkout."),
 			guide("telegram-bot-api", "Move a Telegram bot to Kith: library settings, supported methods and differences."),
@@ -103,6 +109,7 @@ func (s *site) chapters() []chapter {
 			guide("tribes", "Run communities with roles, posts, events, albums and moderation."),
 			guide("reports", "Let users report messages, chats and people, with evidence that outlives deletion."),
 			guide("sanctions", "Limit or suspend users, delist conversations, and review appeals."),
+			guide("calls", "Make voice and video calls between two users or in a group."),
 			guide("rooms", "Host live chats for large audiences without storing messages."),
 			guide("nearby", "Find nearby users and places, detect encounters, and share live locations."),
 			guide("push", "Send push notifications to browsers and phones."),
@@ -114,6 +121,7 @@ func (s *site) chapters() []chapter {
 			guide("premium", "Sell a subscription with higher limits and no ads."),
 			guide("sponsored-messages", "Show ads in large public channels."),
 			guide("diagnostics", "Collect opt-in crash and usage counts from your apps."),
+			guide("developer-portal", "Sign up, create an app, and manage its keys, usage and plan."),
 		}},
 		{"How-to guides: servers", []page{
 			guide("operating", "Put Kith on the internet, with TLS and email sign-up."),
@@ -121,11 +129,14 @@ func (s *site) chapters() []chapter {
 			guide("storage", "Store files on disk or in S3, limit growth, and recover from disk problems."),
 			guide("monitoring", "Use the console, health checks and Prometheus."),
 			guide("moderation", "Review reports and support requests, meet deadlines, and detect spam."),
+			guide("platform", "Let developers sign up, create apps and pay for plans."),
 			guide("tenants", "Create, change, suspend and delete tenants without a restart."),
+			guide("plans", "Set quotas with plans, and see what each tenant uses."),
 			guide("staff", "Give users staff roles, and read and verify the audit log."),
 			guide("backups", "Schedule, test and restore backups."),
 			guide("encryption-at-rest", "Save your key, split it among key holders, and rotate it."),
 			guide("regions", "Keep data in one region, and disclose transfers out of it."),
+			guide("calls-operations", "Open the relay's port for calls, and set its limits."),
 			guide("cluster", "Add nodes, upgrade without downtime, and recover from failures."),
 		}},
 		{"Reference", []page{
@@ -133,6 +144,7 @@ func (s *site) chapters() []chapter {
 			{Name: "errors", Title: "Error reasons", About: "Every error, with its code, reason and parameters.", text: s.errorsPage},
 			{Name: "types", Title: "Types", About: "The types used in requests, replies and events.", text: s.typesPage},
 			{Name: "limits", Title: "Limits", About: "The size, count and time limits in effect on the server.", text: s.limitsPage},
+			{Name: "proto", Title: "Protocol Buffers", About: "The public API as .proto files, for client generators.", text: s.protoPage},
 			guide("client", "The WebSocket protocol, for clients that do not use an SDK."),
 			guide("cli", "Every kith command, with exit codes and required permissions."),
 			guide("policy", "Every tenant policy key, with its default in each profile."),
@@ -155,6 +167,11 @@ func (s *site) files() map[string]func() []byte {
 		home + "/docs.css":       func() []byte { return append([]byte(web.Stylesheet), read("look/docs.css")...) },
 		home + "/docs.js":        func() []byte { return read("look/docs.js") },
 	}
+	protos := s.protoFiles()
+	files[protoArchivePath] = func() []byte { return tarball(protos) }
+	for name, text := range protos {
+		files[protoDir+name] = func() []byte { return text }
+	}
 	pages := []page{{Name: "index", Title: "Build on Kith", text: s.indexPage}}
 	for _, c := range s.chapters() {
 		pages = append(pages, c.Pages...)
@@ -172,12 +189,17 @@ func (s *site) files() map[string]func() []byte {
 // typesPackage returns an npm tarball that contains the web client's TypeScript API types.
 func typesPackage() []byte {
 	manifest := fmt.Sprintf(`{"name": "kith-types", "version": "0.%d.0", "license": "Apache-2.0", "type": "module", "types": "index.d.ts"}`, entity.Contract)
+	return tarball(map[string][]byte{"package/package.json": []byte(manifest), "package/index.d.ts": []byte(typescript.Types)})
+}
+
+// tarball returns a gzipped tar archive of files, which are keyed by path.
+func tarball(files map[string][]byte) []byte {
 	var b bytes.Buffer
 	zipped := gzip.NewWriter(&b)
 	w := tar.NewWriter(zipped)
-	for _, file := range [][2]string{{"package.json", manifest}, {"index.d.ts", web.Types}} {
-		check(w.WriteHeader(&tar.Header{Name: "package/" + file[0], Mode: 0o644, Size: int64(len(file[1]))}))
-		must(w.Write([]byte(file[1])))
+	for _, name := range names(files) {
+		check(w.WriteHeader(&tar.Header{Name: name, Mode: 0o644, Size: int64(len(files[name]))}))
+		must(w.Write(files[name]))
 	}
 	check(w.Close())
 	check(zipped.Close())

@@ -3,6 +3,7 @@ package docs
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 
 	"google.golang.org/protobuf/reflect/protoreflect"
@@ -17,9 +18,9 @@ const schemaPath = "#/components/schemas/"
 // openAPI returns the OpenAPI document for the HTTP API. It uses OpenAPI 3.0, which more code generators
 // support than 3.1.
 func (s *site) openAPI() []byte {
-	paths, schemas, tags := object{}, object{"Problem": s.problemSchema()}, []object{}
-	for name, d := range s.types {
-		schemas[name] = s.schema(d, nil)
+	paths, schemas, tags := filePaths(), object{"Problem": s.problemSchema()}, []object{}
+	for _, d := range s.types {
+		schemas[s.schemaName(d)] = s.schema(d, nil)
 	}
 	for _, service := range s.services() {
 		tags = append(tags, object{"name": service.Name, "description": service.About})
@@ -27,7 +28,7 @@ func (s *site) openAPI() []byte {
 	for _, m := range s.methods {
 		paths["/v1/"+m.Name] = object{"post": s.operation(m)}
 		schemas[typeName(m.rpc.Input())] = s.schema(m.rpc.Input(), m.required())
-		schemas[typeName(m.rpc.Output())] = s.schema(m.rpc.Output(), nil)
+		schemas[s.schemaName(m.rpc.Output())] = s.schema(m.rpc.Output(), nil)
 	}
 	paths["/v1/export"] = object{"get": s.download()}
 	s.addEventSchemas(schemas)
@@ -42,35 +43,56 @@ func (s *site) openAPI() []byte {
 }
 
 func (s *site) operation(m *method) object {
-	content := func(media, schema string) object { return object{media: object{"schema": ref(schema)}} }
-	// The "call" prefix avoids a name collision: generators append "Response" to the operation ID, and the
-	// result could otherwise match a schema name.
 	op := object{
-		"operationId": "call" + strings.ReplaceAll(m.Name, ".", ""), "tags": []protoreflect.Name{m.rpc.Parent().Name()},
+		"operationId": m.operationID(), "tags": []protoreflect.Name{m.rpc.Parent().Name()},
 		"summary": firstSentence(s.comment(m.rpc)), "description": s.comment(m.rpc) + "\n\n" + m.access(),
 		"externalDocs": object{"url": s.address(m.Name)},
-		"requestBody":  object{"required": true, "content": content("application/json", typeName(m.rpc.Input()))},
+		"requestBody":  object{"required": true, "content": content("application/json", ref(typeName(m.rpc.Input())))},
 		"responses": object{
-			"200":     object{"description": "A successful response.", "content": content("application/json", typeName(m.rpc.Output()))},
-			"default": object{"description": s.errorSummary(m), "content": content("application/problem+json", "Problem")},
+			"200":     object{"description": "A successful response.", "content": content("application/json", ref(s.schemaName(m.rpc.Output())))},
+			"default": problemResponse(s.errorSummary(m)),
 		},
 	}
 	if m.Open {
 		op["security"] = []object{}
 	} else if !m.Internal {
-		op["parameters"] = []object{{"name": "Kith-User", "in": "header", "description": "With a server key, the ID of the user to act as.", "schema": object{"type": "string"}}}
+		op["parameters"] = []object{userHeader}
 	}
 	return op
+}
+
+// operationID returns "messagesSend" for Messages.Send.
+func (m *method) operationID() string {
+	return strings.ToLower(m.Name[:1]) + strings.ReplaceAll(m.Name[1:], ".", "")
+}
+
+// schemaName returns the name of d's schema. Client generators name a type of their own by
+// appending "Response" to each operation ID, so a schema with such a name gets a suffix.
+func (s *site) schemaName(d protoreflect.Descriptor) string {
+	name := typeName(d)
+	operation, ok := strings.CutSuffix(name, "Response")
+	if ok && slices.ContainsFunc(s.methods, func(m *method) bool { return string(m.rpc.Parent().Name()+m.rpc.Name()) == operation }) {
+		return name + "Body"
+	}
+	return name
+}
+
+func content(mediaType string, schema object) object {
+	return object{mediaType: object{"schema": schema}}
+}
+
+func problemResponse(description string) object {
+	return object{"description": description, "content": content("application/problem+json", ref("Problem"))}
 }
 
 // download returns the OpenAPI operation for GET /v1/export, which is not an RPC method.
 func (s *site) download() object {
 	return object{
-		"operationId": "downloadExport", "tags": []string{"Accounts"}, "externalDocs": object{"url": s.address("requests")},
+		"operationId": "downloadExport", "tags": []string{"Accounts"}, "externalDocs": object{"url": home + "/requests#download-a-data-export"},
 		"summary": "Downloads the caller's data export. Request the export with Accounts.Export first.",
 		"responses": object{
-			"200":     object{"description": "The data export, as a ZIP file.", "content": object{"application/zip": object{"schema": object{"type": "string", "format": "binary"}}}},
-			"default": object{"description": "An error.", "content": object{"application/problem+json": object{"schema": ref("Problem")}}},
+			"200":     object{"description": "The data export, as a ZIP file.", "content": content("application/zip", binarySchema)},
+			"default": downloadError,
 		},
 	}
 }
@@ -87,7 +109,7 @@ func (s *site) schema(d protoreflect.Descriptor, required []string) object {
 	for f := range each(d.(protoreflect.MessageDescriptor).Fields()) {
 		schema := scalarSchema(f.Kind())
 		if d := fieldTypeDescriptor(f); d != nil {
-			schema = ref(typeName(d))
+			schema = ref(s.schemaName(d))
 		}
 		if f.IsList() {
 			schema = object{"type": "array", "items": schema}

@@ -40,6 +40,7 @@ func (s *site) indexPage() string {
 		}
 	}
 	b.line("\n## Specifications\n\n- [OpenAPI](%s) The API specification, for client generators. For language models, see [llms.txt](%s).", openAPIPath, llmsPath)
+	b.line("- [kith-proto.tgz](%s) The public [.proto files](proto.md), as one archive.", protoArchivePath)
 	for _, service := range s.services() {
 		b.line("\n## %s\n\n%s\n\n| Method | Description |\n| --- | --- |", service.Name, prose(service.About))
 		for _, m := range service.Methods {

@@ -27,13 +27,13 @@ func written(extension string) (names []string) {
 }
 
 var (
-	markdownLink = regexp.MustCompile(`\]\(([^):/][^):]*)\)`)
+	markdownLink = regexp.MustCompile(`\]\(([^):/][^): ]*)\)`)
 	heading      = regexp.MustCompile(`(?m)^#+ (.*)`)
 	punctuation  = regexp.MustCompile(`[^a-z0-9 -]`)
 )
 
 func TestLinks_ResolveInRepository(t *testing.T) {
-	made := []string{"docs/errors.md", "docs/events.md", "docs/types.md", "docs/limits.md", "docs/index.md"} // by a server
+	made := []string{"docs/errors.md", "docs/events.md", "docs/types.md", "docs/limits.md", "docs/proto.md", "docs/index.md"} // by a server
 	for _, from := range written(".md") {
 		for _, link := range markdownLink.FindAllStringSubmatch(string(must(fs.ReadFile(repository, from))), -1) {
 			to, place, _ := strings.Cut(link[1], "#")

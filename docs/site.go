@@ -27,6 +27,7 @@ const (
 // A site holds the API metadata from which pages are rendered. It is immutable after newSite returns.
 type site struct {
 	Server
+	packages map[protoreflect.FullName]bool // the proto packages of the methods
 	comments map[protoreflect.FullName]string
 	methods  []*method                                 // sorted by name
 	events   map[string]protoreflect.MessageDescriptor // keyed by the JSON "type"
@@ -49,21 +50,20 @@ func newSite(server Server) *site {
 	s := &site{
 		Server: server, comments: map[protoreflect.FullName]string{}, events: map[string]protoreflect.MessageDescriptor{},
 		types: map[string]protoreflect.Descriptor{}, layout: must(template.ParseFS(embedded, "look/page.html")),
-		errors: entity.DefinedErrors(),
+		errors: entity.DefinedErrors(), packages: map[protoreflect.FullName]bool{},
 	}
-	packages := map[protoreflect.FullName]bool{}
 	for _, m := range server.Registry.PublicMethods() {
 		pkg := m.New().ProtoReflect().Descriptor().ParentFile().Package()
 		rpc := must(protoregistry.GlobalFiles.FindDescriptorByName(pkg + "." + protoreflect.FullName(m.Name))).(protoreflect.MethodDescriptor)
-		s.methods, packages[pkg] = append(s.methods, &method{Method: m, rpc: rpc}), true
+		s.methods, s.packages[pkg] = append(s.methods, &method{Method: m, rpc: rpc}), true
 		s.addTypes(rpc.Input())
 		s.addTypes(rpc.Output())
 	}
-	for pkg := range packages {
+	for pkg := range s.packages {
 		s.addFacts(pkg)
 	}
 	protoregistry.GlobalTypes.RangeMessages(func(t protoreflect.MessageType) bool {
-		if d := t.Descriptor(); packages[d.ParentFile().Package()] && class(d) != pb.Class_CLASS_UNSPECIFIED {
+		if d := t.Descriptor(); s.packages[d.ParentFile().Package()] && class(d) != pb.Class_CLASS_UNSPECIFIED {
 			s.events[string(d.Name())] = d
 			s.addTypes(d)
 		}

@@ -36,6 +36,7 @@ type Plan struct {
 	Chats       int           // search, bots: conversations that hold the messages
 	Logs        []string      // search: IRC logs that supply the text
 	Searches    int           // search: queries per query type
+	Calls       int           // calls: concurrent voice calls
 	Pieces      int           // assistant: chunks per long response
 	Pace        time.Duration // interval between chunks, or between Background bursts
 	Dialogs     int           // push, connect: conversations per user
@@ -88,6 +89,7 @@ type Parameters struct {
 	Messages    int     `json:"messages,omitempty"`
 	Chats       int     `json:"chats,omitempty"`
 	Searches    int     `json:"searches,omitempty"`
+	Calls       int     `json:"calls,omitempty"`
 	Pieces      int     `json:"pieces,omitempty"`
 	Dialogs     int     `json:"dialogs,omitempty"`
 	Rate        int     `json:"rate,omitempty"`
@@ -107,7 +109,7 @@ type Parameters struct {
 func (p Plan) parameters() Parameters {
 	out := Parameters{
 		Load: p.Kind, Users: p.Users, Members: p.Members, Senders: p.Senders, Connections: p.Connections, Online: p.Online, Posts: p.Posts, Comments: p.Comments,
-		Messages: p.Messages, Chats: p.Chats, Searches: p.Searches, Pieces: p.Pieces, PaceS: p.Pace.Seconds(), Dialogs: p.Dialogs, Rate: p.Rate,
+		Messages: p.Messages, Chats: p.Chats, Searches: p.Searches, Calls: p.Calls, Pieces: p.Pieces, PaceS: p.Pace.Seconds(), Dialogs: p.Dialogs, Rate: p.Rate,
 		Churn: p.Churn, AwayS: p.Away.Seconds(), Bystanders: p.Bystanders, Rounds: p.Rounds, Reads: p.Reads, Typing: p.Typing, History: p.History,
 		Stored: p.Stored, Cities: p.Cities, Stadium: p.Stadium, Finds: p.Finds, Moves: p.Moves, InMemory: p.InMemory, Encrypted: p.Encrypted, WarmupS: p.Warmup.Seconds(),
 	}
@@ -147,6 +149,7 @@ func (p Plan) String() string {
 	add("stadium", q.Stadium)
 	add("finds", q.Finds)
 	add("moves", q.Moves)
+	add("calls", q.Calls)
 	add("pieces", q.Pieces)
 	add("dialogs", q.Dialogs)
 	add("rate", q.Rate)

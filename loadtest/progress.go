@@ -50,7 +50,7 @@ func (p *Progress) Running(what string, d time.Duration, through *atomic.Uint64)
 		before = through.Load()
 	}
 	return func() {
-		if p == nil {
+		if p == nil || time.Since(p.last) < ShowEvery/2 {
 			return
 		}
 		passed, detail := time.Since(began), ""

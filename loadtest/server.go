@@ -37,6 +37,8 @@ type Server struct {
 	PID int
 	// Token issues a token for a user.
 	Token func(user string) (string, error)
+	// TokensOf returns the Token function of another configured tenant. It is nil for external servers.
+	TokensOf func(tenant string) (func(user string) (string, error), error)
 	// Restart restarts a spawned server with the same store. It is nil for external servers.
 	Restart func(context.Context) error
 	// Others lists the remaining nodes of the server's cluster.

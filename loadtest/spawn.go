@@ -20,7 +20,7 @@ import (
 )
 
 const (
-	// Tenant is the only tenant of a server that this package starts.
+	// Tenant is the tenant under test on a server that this package starts.
 	Tenant = "bench"
 	// tokenTTL is longer than any run.
 	tokenTTL = 24 * time.Hour
@@ -154,13 +154,18 @@ func (c *Child) reach(where, data string) error {
 		return fmt.Errorf("parse the server's URL: %w", err)
 	}
 	c.Address = at.Host
-	c.Token, err = Tokens(data, c.settings...)
+	c.TokensOf = func(tenant string) (func(string) (string, error), error) { return tokensOf(tenant, data, c.settings) }
+	c.Token, err = c.TokensOf(Tenant)
 	return err
 }
 
 // Tokens returns a Server.Token function that signs with the bench tenant's key from a data directory.
 // It finds the key holders in the environment and in settings, which have the form KEY=VALUE.
 func Tokens(data string, settings ...string) (func(user string) (string, error), error) {
+	return tokensOf(Tenant, data, settings)
+}
+
+func tokensOf(tenant, data string, settings []string) (func(user string) (string, error), error) {
 	cfg, err := config.Load(config.Flags{DataDir: data, Set: append(SpawnedSettings(), settings...)}, os.Environ())
 	if err == nil {
 		err = cfg.Unlock(context.Background())
@@ -168,14 +173,14 @@ func Tokens(data string, settings ...string) (func(user string) (string, error),
 	if err != nil {
 		return nil, err
 	}
-	key, err := auth.ReadOwnKey(cfg.Keyring, auth.OwnKeyPath(data, Tenant))
+	key, err := auth.ReadOwnKey(cfg.Keyring, auth.OwnKeyPath(data, tenant))
 	if err != nil {
 		return nil, err
 	}
 	return func(user string) (string, error) {
 		now := time.Now()
 		return auth.Mint(key, auth.Claims{
-			User: user, Tenant: Tenant, Device: "load", IssuedAt: now.Unix(), Expires: now.Add(tokenTTL).Unix(),
+			User: user, Tenant: tenant, Device: "load", IssuedAt: now.Unix(), Expires: now.Add(tokenTTL).Unix(),
 		})
 	}, nil
 }

@@ -11,8 +11,4 @@ var (
 	// Logo is an SVG image.
 	//go:embed public/art/kith.svg
 	Logo string
-
-	// Types contains the TypeScript definitions of all methods and events.
-	//go:embed src/api/types.gen.ts
-	Types string
 )

@@ -1,9 +1,12 @@
 import process from 'node:process';
+import { fileURLToPath } from 'node:url';
 import { minifySync } from 'vite';
 import { defineConfig } from 'vitest/config';
 
 /** The server that `npm run dev` proxies API requests to. */
 const server = process.env.KITH ?? 'http://127.0.0.1:8000';
+
+const sdk = fileURLToPath(new URL('../sdk/typescript/src', import.meta.url));
 
 /** Blocks rendering until the script has applied the theme, to avoid a flash of the wrong background color. */
 const waitForColours = (html: string) =>
@@ -11,13 +14,14 @@ const waitForColours = (html: string) =>
 
 /**
  * shrinkCentrifuge reduces the Centrifuge client, which is a fifth of the initial bundle. It strips debug
- * logging and all transports except WebSocket, and mangles private members (prefixed with _). Mangling is
- * safe because the library never accesses these members by string.
+ * logging, map and shared poll subscriptions, and all transports except WebSocket. It also mangles private
+ * members (prefixed with _), which is safe because the library never accesses these members by string.
  */
 function shrinkCentrifuge(code: string, id: string) {
   if (!id.includes('/node_modules/centrifuge/')) return null;
   const needed = code
     .replace(/^ *(this|self)\._debug\(.*\);$/gm, ';')
+    .replace(/^( {4}\w*(?:[mM]ap[A-Z]|[sS]haredPoll|TrackRe|TrackError)\w*)\(.*\{\n[\s\S]*?^ {4}\}/gm, '$1() {}')
     .replace(/return new (Webtransport|HttpStream|Sse|Sockjs)Transport\(/g, 'throw void (');
   return minifySync(id, needed, { module: true, compress: false, mangle: false, mangleProps: { include: /^_[a-z]/ } })
     .code;
@@ -44,6 +48,12 @@ export default defineConfig({
     { name: 'shrink-centrifuge', apply: 'build', transform: shrinkCentrifuge },
     { name: 'shrink-markdown', apply: 'build', transform: shrinkMarkdown },
   ],
+  resolve: {
+    alias: [
+      { find: /^@kith\/sdk$/, replacement: `${sdk}/index.ts` },
+      { find: /^@kith\/sdk\/(.*)/, replacement: `${sdk}/$1.ts` },
+    ],
+  },
   oxc: { jsx: { runtime: 'automatic', importSource: 'preact' } },
   // The server recognizes the encryption worker by its name, and lets only it compile WebAssembly.
   worker: { format: 'es', rollupOptions: { output: { entryFileNames: 'assets/encryption-worker-[hash].js' } } },
@@ -51,16 +61,21 @@ export default defineConfig({
     target: ['chrome123', 'firefox121', 'safari17.5'],
     manifest: 'files.json',
     assetsInlineLimit: 0,
+    chunkSizeWarningLimit: 600, // LiveKit's client has 550 KB.
     modulePreload: { polyfill: false },
     rollupOptions: {
       input: { main: 'index.html', worker: 'src/worker.ts' },
       output: {
         entryFileNames: (chunk) => (chunk.name === 'worker' ? 'worker.js' : 'assets/[name]-[hash].js'),
         // Chunk names are short because the initial bundle lists nearly all of them. The k prefix avoids a
-        // leading _, which go:embed skips. The H3 chunk keeps its name so that the service worker can
-        // identify it.
+        // leading _, which go:embed skips. The H3, LiveKit and portal chunks are named so that the service
+        // worker can identify them.
         chunkFileNames: (chunk) =>
-          /^(first|h3-js)/.test(chunk.name) ? 'assets/[name]-[hash].js' : 'assets/k[hash:7].js',
+          chunk.facadeModuleId?.includes('/src/portal/')
+            ? 'assets/portal-[hash:7].js'
+            : /^(first|h3-js|sfu)/.test(chunk.name)
+              ? 'assets/[name]-[hash].js'
+              : 'assets/k[hash:7].js',
         // Put all startup code in one chunk, which compresses better than many small ones.
         codeSplitting: {
           groups: [{ name: 'first', tags: ['$initial'], test: (id) => !/\/src\/(worker|push\/notify)\.ts$/.test(id) }],
@@ -68,6 +83,13 @@ export default defineConfig({
       },
     },
   },
-  server: { proxy: { '/connection': { target: server, ws: true }, '/v1': server, '/map.json': server } },
-  test: { include: ['src/**/*.test.ts'], environment: 'node', testTimeout: 60_000 }, // Tests with huge inputs must pass on a busy machine.
+  server: {
+    fs: { allow: ['.', sdk] },
+    proxy: { '/connection': { target: server, ws: true }, '/v1': server, '/map.json': server },
+  },
+  test: {
+    include: ['src/**/*.test.ts', '../sdk/typescript/src/**/*.test.{ts,mjs}'],
+    environment: 'node',
+    testTimeout: 60_000,
+  }, // Tests with huge inputs must pass on a busy machine.
 });

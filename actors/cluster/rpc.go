@@ -68,6 +68,28 @@ func (g *group) call(p *peer, path string, question, answer any) error {
 	return g.transport.call(ctx, p.address(), path, question, answer)
 }
 
+// AtNode registers an RPC and returns a function that runs do on the named node, which may be this one. The
+// function fails if that node does not answer before ctx is done.
+func AtNode[Req, Resp any](n *Node, name string, do func(Req) (Resp, error)) func(ctx context.Context, node string, q Req) (Resp, error) {
+	n.routes.Handle("POST /node/"+name, jsonHandler(func(_ *http.Request, q Req) (Resp, error) { return do(q) }))
+	return func(ctx context.Context, node string, q Req) (a Resp, err error) {
+		if node == n.Settings.name() {
+			return do(q)
+		}
+		g := n.group.Load()
+		if g == nil {
+			return a, errNotACluster
+		}
+		if m := g.machine.membership.Load().byName(node); m != nil {
+			if p := g.peer(m.ID); p != nil && p.silence() < downTimeout {
+				err = g.transport.call(ctx, p.address(), "/node/"+name, q, &a)
+				return a, err
+			}
+		}
+		return a, errors.New("the node is down or has left the cluster")
+	}
+}
+
 // Broadcast registers an RPC and returns a function that runs do on all peers. The function returns as
 // soon as a quorum has succeeded. This node counts toward the quorum, so the caller must apply the change
 // locally first.

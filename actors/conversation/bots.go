@@ -27,7 +27,7 @@ func botSees(v entity.Viewer, bot *pb.Member, seq uint64, author string, sent *p
 	switch {
 	case author == bot.UserId:
 		return true
-	case entity.IsAutomated(author), sent.Content.GetImage().GetOnce():
+	case entity.IsAutomated(author), sent.Content.GetImage().GetOnce(), sent.Content.GetCall() != nil:
 		return false
 	case seq > max(bot.Since, bot.ReadsAfter) && BotReadsMessages(v, bot):
 		return true

@@ -1,6 +1,7 @@
 package conversation
 
 import (
+	"encoding/json"
 	"fmt"
 	"slices"
 	"sort"
@@ -26,6 +27,9 @@ func ValidateContent(v entity.Viewer, c *pb.Content, own ...string) error {
 	}
 	if err := validateSize(c, maxContentBytes.Of(v)); err != nil {
 		return err
+	}
+	if ext := c.GetExt(); ext != "" && (ext[0] != '{' || !json.Valid([]byte(ext))) {
+		return entity.ErrFieldInvalid.With("content.ext", "must be a JSON object")
 	}
 	switch t := c.GetType().(type) {
 	case nil:
@@ -57,6 +61,8 @@ func ValidateContent(v entity.Viewer, c *pb.Content, own ...string) error {
 		return validateLocation(t.Location)
 	case *pb.Content_Live:
 		return errLiveLocationNotSendable
+	case *pb.Content_Call:
+		return errCallRecordNotSendable
 	case *pb.Content_Contact:
 		return nonEmpty(t.Contact.GetName(), "contact.name")
 	case *pb.Content_Invoice, *pb.Content_PaymentReceipt:

@@ -67,6 +67,9 @@ func rightsForEntities(marks []*pb.TextEntity) Rights {
 
 func rightsForFiles(all []fileSlot) (needs Rights) {
 	for i, s := range all {
+		if strings.Contains(s.media.GetRef(), "://") { // The web client shows a file on another server as a link.
+			needs |= NewRights(pb.Right_SEND_LINKS)
+		}
 		switch in := s.in.(type) {
 		case *pb.Image:
 			if i+1 < len(all) {

@@ -5,6 +5,8 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"kith/actors/pb"
 )
 
 // web/src/messages/spans.test.ts checks that the web client links exactly the marked parts of these texts.
@@ -21,6 +23,17 @@ func TestHasLink_MatchesWebClient(t *testing.T) {
 		text := strings.NewReplacer("⟦", "", "⟧", "").Replace(marked)
 		if got, want := hasLink(text), text != marked; got != want {
 			t.Errorf("hasLink(%q) = %v, want %v", text, got, want)
+		}
+	}
+}
+
+func TestRequiredRights_ExternalFileIsLink(t *testing.T) {
+	for ref, want := range map[string]Rights{
+		"kith-00":          NewRights(pb.Right_SEND_FILES),
+		"https://x.test/a": NewRights(pb.Right_SEND_FILES, pb.Right_SEND_LINKS),
+	} {
+		if got := RequiredRights(&pb.Content{Type: &pb.Content_File{File: &pb.File{Media: &pb.Media{Ref: ref}}}}); got != want {
+			t.Errorf("%s requires %v, want %v", ref, got.List(), want.List())
 		}
 	}
 }

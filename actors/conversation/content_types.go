@@ -58,6 +58,9 @@ func Copy(v entity.Viewer, c *pb.Content) (*pb.Content, error) {
 	if c.GetLive() != nil {
 		return nil, errLiveLocationNotForwardable
 	}
+	if c.GetCall() != nil {
+		return nil, errCallRecordNotSendable
+	}
 	if c.GetInvoice() != nil || c.GetPaymentReceipt() != nil {
 		return nil, errPaymentContentNotSendable
 	}
@@ -70,5 +73,7 @@ func Copy(v entity.Viewer, c *pb.Content) (*pb.Content, error) {
 		return c, nil
 	}
 	rest := slices.DeleteFunc(slices.Clone(text.Entities), refused)
-	return pb.TextContent(text.Text, rest...), nil
+	stripped := pb.TextContent(text.Text, rest...)
+	stripped.Ext = c.Ext
+	return stripped, nil
 }

@@ -24,19 +24,12 @@ func RequireUnencrypted(v entity.Viewer) error {
 	return nil
 }
 
-// IsQuiet reports whether a message is an encrypted edit or reaction. Such a message is not counted as
-// unread, pushed or limited by slow mode.
-func IsQuiet(sent *pb.MessageSent) bool { return sent.GetContent().GetEncrypted().GetQuiet() }
-
-// MarkQuiet excludes the latest message from all unread counts.
-func MarkQuiet(tx *entity.Tx) { setMark(tx, 0, markGone, tx.Head().Ordinal, true) }
-
 // validateEncrypted checks content for an encrypted conversation, or encrypted content for any conversation.
 func validateEncrypted(v entity.Viewer, content *pb.Content) error {
 	switch c := content.GetEncrypted(); {
 	case !Of(v).GetEncrypted():
 		return ErrChatNotEncrypted
-	case c == nil:
+	case c == nil, content.Ext != "":
 		return ErrEncryptedChatUnsupported
 	case c.Ciphertext == "":
 		return entity.ErrFieldRequired.With("encrypted.ciphertext")

@@ -34,6 +34,8 @@ var (
 		"you cannot send or forward invoices and receipts")
 	errLiveLocationNotSendable = entity.DefineError(entity.Denied, "live_location_not_sendable",
 		"a live location cannot be sent as a message; use Live.Start")
+	errCallRecordNotSendable = entity.DefineError(entity.Denied, "call_record_not_sendable",
+		"a call record cannot be sent or forwarded")
 	errTextEmpty = entity.DefineError(entity.Invalid, "text_empty",
 		"the message cannot be empty")
 	errPostContentNotAllowed = entity.DefineError(entity.Invalid, "post_content_not_allowed",
@@ -60,6 +62,14 @@ var (
 		"the message has too many control characters or quotation marks; encode data as base64")
 	errMessageTooLong = entity.DefineError(entity.TooLarge, "message_too_long",
 		"the message is too long; use at most {limit} characters")
+	ErrMessageCheckOverloaded = entity.DefineError(entity.Overloaded, "message_check_overloaded",
+		"too many messages are waiting for a content check; try again in a moment")
+	ErrMessageRejected = entity.DefineError(entity.Denied, "message_rejected",
+		"this content was rejected by moderation")
+	ErrMessageRejectedWithReason = entity.DefineError(entity.Denied, "message_rejected_with_reason",
+		"{detail}")
+	errCallbackFailed = entity.DefineError(entity.Denied, "callback_failed",
+		"the app's server could not check this message; try again later")
 	errCaptionTooLong = entity.DefineError(entity.TooLarge, "caption_too_long",
 		"the caption is too long; use at most {limit} characters")
 	errUnsafeURL = entity.DefineError(entity.Invalid, "unsafe_url",

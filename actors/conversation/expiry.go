@@ -145,7 +145,11 @@ func KeepsLonger(v entity.Viewer, seconds uint32) bool {
 // Send emits message with the conversation's current auto-delete timer, and returns its seq.
 func Send(tx *entity.Tx, message *pb.MessageSent) uint64 {
 	message.AutoDeleteSeconds = Of(tx).GetAutoDeleteSeconds()
-	return tx.Emit(message)
+	seq := tx.Emit(message)
+	if IsQuiet(message) { // Exclude it from all unread counts.
+		setMark(tx, 0, markGone, tx.Head().Ordinal, true)
+	}
+	return seq
 }
 
 // EditContent replaces a message's content and returns the seq of the MessageEdited event. If the content

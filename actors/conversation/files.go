@@ -54,8 +54,8 @@ func ParseFileRef(v entity.Viewer, ref string) (owner, id uint64) {
 
 // AcceptContent validates client-supplied content and returns it with the server's file metadata in place
 // of the client's. Each file must belong to the caller or appear in replaced, which is the previous
-// content of an edited message, the content of a FileSource, or nil. It queries the caller's entity only if
-// there are new files.
+// content of an edited message, the content of a FileSource, or nil. A server key can also send the files of
+// entity.AdminID. It queries the owner's entity only if there are new files.
 func AcceptContent(tx *entity.Tx, c, replaced *pb.Content) (*pb.Content, error) {
 	if err := ValidateContent(tx, c); err != nil {
 		return nil, err
@@ -98,17 +98,26 @@ func describeFiles(tx *entity.Tx, refs []string, replaced *pb.Content) (map[stri
 			known[s.media.Ref] = s.file()
 		}
 	}
-	switch refs = slices.DeleteFunc(refs, func(ref string) bool { return known[ref] != nil }); {
+	refs = slices.DeleteFunc(refs, func(ref string) bool { return known[ref] != nil })
+	var query entity.Message = &pb.DescribeFilesRequest{Refs: refs}
+	switch {
 	case len(refs) == 0:
 		return known, nil
+	case tx.Caller().Key() != "" && isAppFile(tx, refs[0]):
+		query = &pb.DescribeAppFilesRequest{UserId: entity.AdminID, Refs: refs}
 	case tx.Caller().IsTenant():
 		return nil, errAttachmentRequiresUser
 	}
-	own, err := entity.Ask[*pb.DescribeFilesResponse](tx, &pb.DescribeFilesRequest{Refs: refs})
+	own, err := entity.Ask[*pb.DescribeFilesResponse](tx, query)
 	for i, f := range own.GetFiles() {
 		known[refs[i]] = f
 	}
 	return known, err
+}
+
+func isAppFile(v entity.Viewer, ref string) bool {
+	owner, _ := ParseFileRef(v, ref)
+	return owner == entity.UserNumber(v.Self().Tenant, entity.AdminID)
 }
 
 // Files returns the distinct refs in c that point to files on this server.

@@ -231,6 +231,7 @@ func RemoveMember(tx *entity.Tx, said entity.Message, user string) {
 	Info.Put(tx, info)
 	if info.Members == 0 {
 		DropPhoto(tx)
+		DeleteDetails(tx)
 	}
 }
 
@@ -281,6 +282,7 @@ func closeAt(m *pb.Member, seq uint64) {
 // ClosePage to update the member rows in batches.
 func Dissolve(tx *entity.Tx, said entity.Message) {
 	ClearAdminLog(tx)
+	DeleteDetails(tx)
 	DropPhoto(tx)
 	seq := tx.EmitLast(said, entity.Everybody)
 	info := Info.Edit(tx)

@@ -71,3 +71,9 @@ func checkSmallBelow(p *policy.Policy, members int) error {
 	}
 	return nil
 }
+
+// BackendReadsMessages is set if the tenant's backend may export messages and download their files.
+var BackendReadsMessages = policy.NewBool("backend_reads_messages", false, policy.Setting[bool]{
+	Profiles: map[string]bool{"easemob": true},
+	About: "lets a server key with the read scope export the messages of all chats and download their files, without an entry in " +
+		"the members' security logs. Easemob's history files need it."})

@@ -187,9 +187,10 @@ func putSettings(tx *entity.Tx, seq uint64, row *pb.PostSettings) {
 // recountPost excludes a post from all unread counts while it is restricted, because the counts cannot
 // account for per-reader visibility.
 func recountPost(tx *entity.Tx, seq uint64) {
-	ordinal := tx.Event(seq).Ordinal()
-	if fewer := IsRestrictedPost(tx, seq); fewer || bitmaps.Has(tx, markKey(0, markGone, ordinal/markBlock)) {
-		setMark(tx, 0, markGone, ordinal, fewer)
+	post := tx.Event(seq)
+	excluded := IsRestrictedPost(tx, seq) || IsQuiet(post.Body.(*pb.MessageSent))
+	if excluded || bitmaps.Has(tx, markKey(0, markGone, post.Ordinal()/markBlock)) {
+		setMark(tx, 0, markGone, post.Ordinal(), excluded)
 	}
 }
 

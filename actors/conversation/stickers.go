@@ -52,7 +52,7 @@ func acceptSticker(tx *entity.Tx, c, replaced *pb.Content) (*pb.Content, error) 
 		return c, nil
 	}
 	if s := FindSticker(tx, ref); s != nil {
-		return &pb.Content{Type: &pb.Content_Sticker{Sticker: s.CloneVT()}}, nil
+		return &pb.Content{Type: &pb.Content_Sticker{Sticker: s.CloneVT()}, Ext: c.Ext}, nil
 	}
 	owner, _ := ParseFileRef(tx, ref)
 	if mine := owner != 0 && owner == tx.Caller().Number; !mine && ref != replaced.GetSticker().GetMedia().GetRef() {

@@ -154,6 +154,16 @@ func SetMentioned(tx *entity.Tx, member uint32, ordinal uint64, on bool) {
 	setMark(tx, member, markMentioned, ordinal, on)
 }
 
+// IsQuiet reports whether a message is an app's command, an encrypted edit or reaction, or the record of a call
+// that was answered or declined. Such a message is not counted as unread, pushed or limited by slow mode.
+func IsQuiet(sent *pb.MessageSent) bool {
+	switch sent.GetContent().GetCall().GetOutcome() {
+	case pb.CallRecord_COMPLETED, pb.CallRecord_FAILED, pb.CallRecord_DECLINED:
+		return true
+	}
+	return sent.GetContent().GetEncrypted().GetQuiet() || sent.GetContent().GetCustom().GetQuiet()
+}
+
 // MarkRevoked excludes a revoked message from all unread counts.
 func MarkRevoked(tx *entity.Tx, seq uint64) {
 	if e := tx.Event(seq); e != nil && !tx.Mutant(mutant.DriftingUnread) {

@@ -1,5 +1,7 @@
 package entity
 
+import "kith/actors/pb"
+
 // An Allowance limits what a command may store, based on the caller's remaining daily budgets. The zero
 // value allows everything. A retried request always receives its stored reply.
 type Allowance struct {
@@ -7,9 +9,26 @@ type Allowance struct {
 	CommandErr *Error
 	// WriteErr, if set, rejects a command that writes a row, emits an event or sends a tell.
 	WriteErr *Error
+	// MessageErr, if set, rejects a command that sends a message.
+	MessageErr *Error
 	// UploadErr, if set, rejects uploads larger than UploadBytes.
 	UploadErr   *Error
 	UploadBytes int64
+}
+
+// Usage is what a Step adds to its tenant's metered usage.
+type Usage struct{ Messages, ActiveUsers int32 }
+
+// CountMessage meters a message that is sent as a signal. Emit meters the messages in a log.
+func (tx *Tx) CountMessage() { tx.usage.Messages++ }
+
+// CountActiveUser meters a user's first connection of the day.
+func (tx *Tx) CountActiveUser() { tx.usage.ActiveUsers++ }
+
+// IsEssential reports whether the method deletes or exports data, or protects a user. A tenant's quotas
+// never reject such a method. A method that reaches other users is not essential, even if it stores nothing.
+func (m *Method) IsEssential() bool {
+	return m.Always || m.Urgent || m.Frees && m.Limited == pb.Op_LIMITED_UNSPECIFIED
 }
 
 // ChargeUpload counts bytes that will be stored outside the rows against the caller's daily upload

@@ -58,6 +58,25 @@ func AskAll[Resp proto.Message, Req Message](viewer Viewer, reqs []Req) []Answer
 	return all
 }
 
+// Reserve is like Ask, but runs an internal command on another entity, and waits until it is durable. The
+// command stays committed even if this Step then fails, so it must be idempotent and its effect must expire.
+// Its caller is anonymous, and differs for each reserving entity, so that reservations run concurrently.
+func (tx *Tx) Reserve(req Message) error {
+	call, refusal := tx.reg.NewInternalCall(Caller{Tenant: tx.ref.Tenant, Number: tx.ref.ID}, req)
+	if refusal != nil {
+		return refusal
+	}
+	tx.state().chargeAsk()
+	q := tx.answeredAsk(&PendingAsk{Method: call.Method, To: call.To, Caller: call.Caller, Req: req, Reservation: call})
+	if !q.answered {
+		panic(askAbort{q})
+	}
+	if q.err != nil {
+		return q.err
+	}
+	return nil
+}
+
 // An Answer is the result of a query to another entity. Like a row, it must not be modified.
 type Answer[Resp proto.Message] struct {
 	Reply Resp
@@ -77,6 +96,8 @@ type PendingAsk struct {
 	To     Ref
 	Caller Caller
 	Req    Message
+
+	Reservation *Call // the command to run instead of a query; see Tx.Reserve
 
 	key       string // equal for identical asks; in a query, the encoded Call
 	since     uint64 // see ChangeQuery.Since

@@ -48,6 +48,14 @@ func KeyCaller(t Tenant, key, user string) Caller {
 // IsTenant reports whether the caller is a server key acting as the tenant rather than as a user.
 func (c Caller) IsTenant() bool { return c.Number == tenantNumber }
 
+// AdminID is the user ID of the app's own account, which sends a backend's direct messages and owns its
+// uploads. The name is Easemob's.
+const AdminID = "admin"
+
+// IsApp reports whether the caller is a server key acting as the tenant or as AdminID. A user who signs in
+// with that ID has no special rights.
+func (c Caller) IsApp() bool { return c.IsTenant() || c.User == AdminID && c.Key() != "" }
+
 // IsAnonymous reports whether the caller is a visitor who is not signed in.
 func (c Caller) IsAnonymous() bool { return c.User == "" && c.Number != 0 && !c.IsTenant() }
 

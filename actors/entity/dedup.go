@@ -272,8 +272,10 @@ func (q *dedupCache) prepare(m *Memory, r *Registry, c *Call, tx *Tx, asked *req
 	if asked.key.hash != 0 && !k.inLog {
 		k.until = bucketEnd(asked.bucket, RequestWindow.Of(env.Policy))
 	}
-	if k.moves && len(q.replies.last) > 0 {
-		k.until = earlier(k.until, bucketEnd(q.replies.latest(), RequestWindow.Of(env.Policy)))
+	if k.moves { // The segment's list omits the events that this Step removes, so it can expire before them.
+		if bucket := q.replies.latest(tx.removed); bucket != 0 {
+			k.until = earlier(k.until, bucketEnd(bucket, RequestWindow.Of(env.Policy)))
+		}
 	}
 	for _, r := range tx.saved {
 		k.until = earlier(k.until, bucketEnd(r.bucket, RequestWindow.Of(env.Policy)))

@@ -49,6 +49,8 @@ type replyLocation struct {
 	bucket      uint32
 }
 
+func (e replyLocation) within(s seqRange) bool { return e.seq >= s.from && e.seq <= s.through }
+
 const (
 	// segmentEvents is the number of events per log segment. Loading reads half a segment on average, in
 	// about 10 µs, and each segment costs one extra row.
@@ -216,17 +218,19 @@ func (a *replyIndex) addList(l segmentList, requests []byte) {
 	}
 }
 
-// latest returns the newest bucket among the last segment's replies.
-func (a *replyIndex) latest() (bucket uint32) {
+// latest returns the newest bucket among the last segment's replies outside gone, or 0 if there is none.
+func (a *replyIndex) latest(gone []seqRange) (bucket uint32) {
 	for _, e := range a.last {
-		bucket = max(bucket, e.bucket)
+		if !slices.ContainsFunc(gone, e.within) {
+			bucket = max(bucket, e.bucket)
+		}
 	}
 	return bucket
 }
 
 // list returns the list of a finished segment, or nil if all of its requests have expired.
 func (a *replyIndex) list(segment uint64, oldest uint32) (l segmentList, requests []byte) {
-	l.segment, l.bucket = segment, a.latest()
+	l.segment, l.bucket = segment, a.latest(nil)
 	packed := make([]uint64, 0, len(a.last))
 	for _, e := range a.last {
 		packed = append(packed, pack(e.fingerprint, e.seq))
@@ -263,7 +267,7 @@ func merge(sorted, more []uint64) []uint64 {
 // drop removes the requests of rewritten or deleted events from the last segment.
 func (a *replyIndex) drop(gone []seqRange) {
 	for _, s := range gone {
-		a.last = slices.DeleteFunc(a.last, func(e replyLocation) bool { return e.seq >= s.from && e.seq <= s.through })
+		a.last = slices.DeleteFunc(a.last, func(e replyLocation) bool { return e.within(s) })
 	}
 }
 

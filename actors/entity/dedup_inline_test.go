@@ -38,6 +38,19 @@ func TestInlineReply_NeedsNoRow(t *testing.T) {
 	}
 }
 
+func TestInlineReply_SurvivesSweepThatFinishesSegment(t *testing.T) {
+	w := newSigned(t, entity.Feature{Name: "emitter", Parts: []entity.Part{
+		entity.Backfill(one.Kind, func(tx *entity.Tx) { tx.Emit(&Said{Text: "swept"}) }),
+	}})
+	for i := 1; i < entity.SegmentEvents; i++ {
+		wantNew(t, "a message", w.request(ann, fmt.Sprint(i), Say("x")))
+	}
+	w.restart()
+	w.take(w.memory(one), w.memory(one).Sweep(w.reg, w.env))
+	w.restart()
+	wantRepeat(t, "a retry", w.request(ann, "7", Say("x")), 7)
+}
+
 // answer is what the row of an event says of a request.
 func (w *fixture) answer(seq uint64) entity.RowReply {
 	row, _, err := w.store.Rows().Get(entity.LogKey(one, seq))

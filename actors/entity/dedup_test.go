@@ -26,8 +26,8 @@ func bothWays(t *testing.T, test func(t *testing.T, start func() *fixture)) {
 }
 
 // newSigned is a world in which ann and bob sign, and requests are answered in numbers.
-func newSigned(t *testing.T) *fixture {
-	w := newFixture(t)
+func newSigned(t *testing.T, others ...entity.Feature) *fixture {
+	w := newFixture(t, others...)
 	for i, who := range []string{"ann", "bob"} {
 		w.must(Allow(&Grant{UserId: who, Number: uint32(i + 1), Readable: []*Span{{From: 1}}}))
 	}

@@ -138,6 +138,10 @@ func OnChange(key policy.Duration, kind pb.Kind, h func(*Tx)) Part {
 	return Part{change: &policyHook{key, kind, h}}
 }
 
+// Backfill registers an idempotent hook that runs on every entity of a kind in each full sweep. Adding one
+// changes RetentionHash, so existing stores are swept after the upgrade. Use it to fill a new index.
+func Backfill(kind pb.Kind, h func(*Tx)) Part { return OnChange(RequestWindow, kind, h) }
+
 type policyHook struct {
 	key  policy.Duration
 	kind pb.Kind

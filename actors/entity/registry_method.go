@@ -57,6 +57,9 @@ type Method struct {
 // ReadOnly reports whether the method is a query.
 func (m *Method) ReadOnly() bool { return m.readOnly }
 
+// Creates reports whether the method creates the entity that runs it.
+func (m *Method) Creates() bool { return m.creates }
+
 // New returns an empty request.
 func (m *Method) New() proto.Message { return m.request.New().Interface() }
 

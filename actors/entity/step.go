@@ -72,6 +72,7 @@ type Outcome struct {
 	Swept     []SweepCount
 
 	UploadBytes int64 // see Tx.ChargeUpload
+	Usage       Usage
 
 	Asks          []*PendingAsk // if set, the Step was aborted and must rerun with the answers
 	Repeat        bool          // the request was a retry, and Reply is the stored reply
@@ -143,6 +144,9 @@ func (m *Memory) step(r *Registry, c *Call, env Env, first func(*Tx)) Outcome {
 	if err := env.Allowance.WriteErr; err != nil && tx.hasWrites() {
 		return Outcome{Err: err}
 	}
+	if err := env.Allowance.MessageErr; err != nil && tx.usage.Messages > 0 {
+		return Outcome{Err: err}
+	}
 	if env.Backlogged && len(tx.tells) > 0 {
 		return Outcome{Err: errTooManyPendingJobs}
 	}
@@ -159,7 +163,7 @@ func (m *Memory) step(r *Registry, c *Call, env Env, first func(*Tx)) Outcome {
 	m.scheduleSweep(tx, keeping.until)
 	extra := appendOutbox(m.extra[:0], tx.tells)
 	extra = m.requests.store(m, tx, extra, keeping, req, reply, env)
-	out := Outcome{Reply: reply, Events: tx.events, Signals: tx.signals, Quotas: tx.quotas, Tells: tx.tells, NextTimer: tx.nextTimer, UploadBytes: tx.uploadBytes}
+	out := Outcome{Reply: reply, Events: tx.events, Signals: tx.signals, Quotas: tx.quotas, Tells: tx.tells, NextTimer: tx.nextTimer, UploadBytes: tx.uploadBytes, Usage: tx.usage}
 	out.Writes = m.applyWrites(tx, extra)
 	if clear(extra); cap(extra) <= maxExtra {
 		m.extra = extra

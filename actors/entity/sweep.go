@@ -108,7 +108,8 @@ func (m *Memory) Sweep(r *Registry, env Env) Outcome {
 
 // sweep deletes what has expired, and sets the timer again if there is more.
 func (m *Memory) sweep(r *Registry, env Env, changes ...*policyHook) Outcome {
-	tx := m.begin(r, &Call{To: m.ref, Caller: Caller{Tenant: m.ref.Tenant}}, env) // The sweep's tells need the tenant for their asks.
+	call := &Call{To: m.ref, Caller: Caller{Tenant: m.ref.Tenant}} // The sweep's tells need the tenant for their asks.
+	tx := m.begin(r, call, env)
 	tx.recordClockCorrection()
 	tx.dropTimer(sweepName)
 	for _, c := range changes {
@@ -126,7 +127,9 @@ func (m *Memory) sweep(r *Registry, env Env, changes ...*policyHook) Outcome {
 	if len(tx.events) > 0 {
 		next = earlier(next, tx.now.Add(RecoveryWindow.Of(tx.policy)))
 	}
-	extra := m.requests.save(m, tx, appendOutbox(nil, tx.tells))
+	var none requestRecord // A sweep has no request, but its events can finish a log segment.
+	plan := m.requests.prepare(m, r, call, tx, &none, nil, env)
+	extra := m.requests.store(m, tx, appendOutbox(nil, tx.tells), plan, none, nil, env)
 	extra = m.requests.sweep(m, extra, bucketOf(env.Now.Add(-RequestWindow.Of(env.Policy))))
 	if oldest, ok := m.requests.oldest(m); ok {
 		next = earlier(next, bucketEnd(oldest, RequestWindow.Of(env.Policy)))

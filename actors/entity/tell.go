@@ -47,6 +47,15 @@ func (tx *Tx) Tell(to Ref, req Message) {
 // that other calls can run in between. req should carry the job's cursor.
 func (tx *Tx) Continue(req Message) { tx.send(tx.ref, req) }
 
+// ContinueAs is like Continue, but runs req on behalf of the given user instead of this Step's caller. The user
+// may be erased before it runs.
+func (tx *Tx) ContinueAs(userID string, req Message) {
+	caller := tx.caller
+	tx.caller = tx.Person(userID)
+	tx.send(tx.ref, req)
+	tx.caller = caller
+}
+
 // IsTell reports whether the command arrived as a tell. A tell's reply is discarded, and an Overloaded
 // error blocks the sender's later tells until a retry succeeds.
 func (tx *Tx) IsTell() bool { return tx.isTell }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 // Tenants that are created at run time have numbers from FirstStoredTenant to LastStoredTenant. The
@@ -18,6 +19,10 @@ func (t Tenant) IsStored() bool { return t >= FirstStoredTenant }
 // TenantRegistry is the entity that defines the stored tenants. It belongs to tenant 0, so no client can
 // call it.
 var TenantRegistry = TenantRef(0)
+
+// DeveloperPortal is true in the tenant whose users are the developers of apps.
+var DeveloperPortal = policy.NewBool("developer_portal", false, policy.Setting[bool]{
+	ServerSet: true, About: "reports whether the tenant holds the accounts of the developer portal."})
 
 var (
 	storedTenants    = TableBy[pb.StoredTenantKey]()

@@ -48,6 +48,7 @@ type Tx struct {
 
 	allowance   Allowance // Env.Allowance
 	uploadBytes int64     // charged by this Step
+	usage       Usage
 
 	// Inline storage for logged and derived. It avoids allocations, since most Steps emit one event.
 	firstLogged  [1]eventRow
@@ -161,6 +162,7 @@ func (tx *Tx) Emit(body Message) uint64 {
 	seq := tx.head.Seq + 1
 	tx.head.Seq, tx.head.At = seq, tx.now.UnixMilli()
 	if t.Class == pb.Class_HISTORY {
+		tx.CountMessage()
 		tx.head.Ordinal++
 		tx.head.Message = seq
 	}

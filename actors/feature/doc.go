@@ -142,6 +142,7 @@
 //	tx.DropMessages(from, through)          deletes messages from the log; also emit an event
 //	table.DeleteAll, table.DeleteRange      delete many rows with one write
 //	entity.Ask, entity.AskAll               query other entities, also from hooks and queries
+//	tx.Reserve(req)                         waits for another entity's command (see directory/quotas.go)
 //	entity.AskOptional                      is like Ask, but returns nil if the query is rejected
 //
 // A command that calls Ask runs again from the start when the replies arrive, so batch your asks.

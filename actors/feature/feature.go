@@ -6,6 +6,7 @@ import (
 	"kith/actors/feature/accounts"
 	"kith/actors/feature/ages"
 	"kith/actors/feature/albums"
+	"kith/actors/feature/apps"
 	"kith/actors/feature/assistants"
 	"kith/actors/feature/audit"
 	"kith/actors/feature/automod"
@@ -14,6 +15,7 @@ import (
 	"kith/actors/feature/bots"
 	"kith/actors/feature/botupdates"
 	"kith/actors/feature/browsing"
+	"kith/actors/feature/calls"
 	"kith/actors/feature/cases"
 	"kith/actors/feature/catchup"
 	"kith/actors/feature/channels"
@@ -23,6 +25,7 @@ import (
 	"kith/actors/feature/devices"
 	"kith/actors/feature/diagnostics"
 	"kith/actors/feature/dialogs"
+	"kith/actors/feature/directory"
 	"kith/actors/feature/directs"
 	"kith/actors/feature/discovery"
 	"kith/actors/feature/encounters"
@@ -75,6 +78,7 @@ import (
 	"kith/actors/feature/translations"
 	"kith/actors/feature/tribes"
 	"kith/actors/feature/typing"
+	"kith/actors/feature/usage"
 	"kith/actors/feature/vault"
 	"kith/actors/feature/webhooks"
 )
@@ -135,15 +139,19 @@ var All = []entity.Feature{
 	rooms.Feature,
 	translations.Feature,
 	premium.Feature,
+	apps.Feature,
 	sponsored.Feature,
 	diagnostics.Feature,
+	usage.Feature,
 	timers.Feature,
 	modes.Feature,
 	live.Feature,
+	calls.Feature,
 	staff.Feature,
 	audit.Feature,
 	cases.Feature,
 	sanctions.Feature,
+	directory.Feature, // Must follow the features that reject a creation, so that it reserves no place.
 	accounts.Feature,
 	rights.Feature,
 	accessories.Feature,

@@ -8,6 +8,7 @@ import (
 	"kith/actors/entity"
 	"kith/actors/mutant"
 	"kith/actors/policy"
+	"kith/actors/tenancy"
 )
 
 // Activation is a loaded entity: its cached rows and its queued jobs.
@@ -23,6 +24,7 @@ type Activation struct {
 	quotas quotaState
 	policy *policy.Policy // as of the job's start; nil if the tenant was removed
 	budget *dailyBudget   // nil for the server's own entities
+	meter  *tenancy.Meter // set if budget is
 
 	// Handle belongs to the scheduler: a PID or a queue.
 	Handle any
@@ -180,6 +182,7 @@ func (a *Activation) run(j *Job) bool {
 	}
 	if a.budget != nil {
 		a.budget.charge(j, &out, env.Now)
+		a.meterOutcome(j, &out, env.Now)
 	}
 	it := commitItem{activation: a, job: j, out: out, at: env.Now.UnixMilli(), rowsRead: a.read.rows, bytesRead: a.read.bytes}
 	if j.asks != nil {
@@ -194,7 +197,10 @@ func (a *Activation) run(j *Job) bool {
 func (a *Activation) loadPolicy() {
 	c, t := a.core, a.Ref().Tenant
 	if p := c.Policy(t); p != a.policy {
-		a.policy, a.budget = p, c.dailyBudgets.Of(c.Served.Get(t))
+		served := c.Served.Get(t)
+		if a.policy, a.budget = p, c.dailyBudgets.Of(served); served != nil {
+			a.meter = served.Meter()
+		}
 	}
 }
 
@@ -208,6 +214,9 @@ func (a *Activation) step(call *entity.Call, env *entity.Env, now time.Duration)
 	env.Backlogged = told || c.outbox.backlogged(call)
 	if a.budget != nil {
 		env.Allowance = a.budget.allowance(call, env.Now)
+		if !a.meter.AllowsMessage(a.policy, env.Now) && countsMessages(call) {
+			env.Allowance.MessageErr = errTenantMessageQuota
+		}
 	}
 	return a.memory.Step(c.Registry, call, *env)
 }

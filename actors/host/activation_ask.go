@@ -142,7 +142,7 @@ func (r *askRound) ask() {
 	c := r.activation.core
 	var inside []*entity.PendingAsk
 	for _, q := range r.asks {
-		if !q.To.IsExternal() {
+		if !q.To.IsExternal() && q.Reservation == nil {
 			inside = append(inside, q)
 		}
 	}
@@ -159,8 +159,14 @@ func (r *askRound) ask() {
 		})
 	}
 	for _, q := range r.asks {
-		if q.To.IsExternal() {
+		switch {
+		case q.To.IsExternal():
 			c.askExternal(q, r.answered)
+		case q.Reservation != nil:
+			c.Submit(q.Reservation, func(result entity.Result) {
+				q.Answer(result.Reply, result.Err)
+				r.answered()
+			})
 		}
 	}
 }

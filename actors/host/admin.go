@@ -2,6 +2,7 @@ package host
 
 import (
 	"fmt"
+	"time"
 
 	"kith/actors/entity"
 )
@@ -59,4 +60,22 @@ func (c *Core) PendingEvents(consumer string, tenant entity.Tenant, hurry bool) 
 		retry()
 	}
 	return first
+}
+
+// PendingTimes returns when each of a tenant's events for a consumer entered the outbox, for up to limit
+// events.
+func (c *Core) PendingTimes(consumer string, tenant entity.Tenant, limit int) (times []time.Time, err error) {
+	view := c.Storage.Snapshot()
+	defer c.closeView(view)
+	for _, e := range c.PendingEvents(consumer, tenant, false) {
+		e.Seq-- // OutboxAfter excludes its argument.
+		err = c.Registry.OutboxAfter(view, c.Registry.Consumer(consumer).RetryTell(e, time.Time{}), func(t *entity.Tell) bool {
+			times = append(times, t.At)
+			return len(times) < limit
+		})
+		if err != nil || len(times) >= limit {
+			break
+		}
+	}
+	return times, err
 }

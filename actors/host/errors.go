@@ -20,6 +20,8 @@ var (
 		"this file would exceed your daily upload limit; send a smaller file, or try again tomorrow")
 	errTenantDailyUploadLimit = entity.DefineError(entity.TooLarge, "tenant_daily_upload_limit",
 		"this file would exceed this server's daily upload limit; send a smaller file, or try again tomorrow")
+	errTenantMessageQuota = entity.DefineError(entity.TooLarge, "tenant_message_quota",
+		"this app has reached its daily message quota; try again after midnight UTC")
 	errQueryCanceled = entity.DefineError(entity.Expired, "query_canceled",
 		"the query was canceled because the client disconnected")
 	errTooManyPendingQueries = entity.DefineError(entity.Exhausted, "too_many_pending_queries",

@@ -197,7 +197,7 @@ func (b *dailyBudget) charge(j *Job, out *entity.Outcome, now time.Time) {
 	}
 	for r := range resourceCount {
 		counted := bytes[r]
-		if limit, _ := b.limits(r); limit > 0 && !c.Caller.IsTenant() {
+		if limit, _ := b.limits(r); limit > 0 && !c.Caller.IsApp() {
 			counted = min(counted, max(0, limit-account.used[r])) // An account's excess must not use up the tenant's budget.
 		}
 		b.total[r] += counted
@@ -230,7 +230,7 @@ func (b *dailyBudget) remaining(r resource, c *entity.Call, a accountCounters) (
 		unreserved, light := all-tenant/tenantShares, account/lightUseDivisor-a.used[r]
 		left, err = min(all, max(unreserved, light)), resources[r].tenantErr
 	}
-	if own := account - a.used[r]; account > 0 && own <= max(left, 0) && !c.Caller.IsTenant() {
+	if own := account - a.used[r]; account > 0 && own <= max(left, 0) && !c.Caller.IsApp() {
 		return own, resources[r].accountErr
 	}
 	return left, err

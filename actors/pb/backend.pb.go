@@ -158,6 +158,8 @@ type GetUserResponse struct {
 	CreatedAt     int64                  `protobuf:"varint,1,opt,name=created_at,json=createdAt,proto3" json:"created_at,omitempty"` // Unix milliseconds.
 	Online        bool                   `protobuf:"varint,2,opt,name=online,proto3" json:"online,omitempty"`
 	SuspendedFor  string                 `protobuf:"bytes,3,opt,name=suspended_for,json=suspendedFor,proto3" json:"suspended_for,omitempty"` // The reason for the suspension. Empty if the user is not suspended.
+	FirstName     string                 `protobuf:"bytes,90,opt,name=first_name,json=firstName,proto3" json:"first_name,omitempty"`
+	Metadata      []*UserAttribute       `protobuf:"bytes,91,rep,name=metadata,proto3" json:"metadata,omitempty"` // Sorted by key.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -213,6 +215,317 @@ func (x *GetUserResponse) GetSuspendedFor() string {
 	return ""
 }
 
+func (x *GetUserResponse) GetFirstName() string {
+	if x != nil {
+		return x.FirstName
+	}
+	return ""
+}
+
+func (x *GetUserResponse) GetMetadata() []*UserAttribute {
+	if x != nil {
+		return x.Metadata
+	}
+	return nil
+}
+
+type SetUserPasswordRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	Password      string                 `protobuf:"bytes,2,opt,name=password,proto3" json:"password,omitempty"` // 1 to 256 characters.
+	Create        bool                   `protobuf:"varint,3,opt,name=create,proto3" json:"create,omitempty"`    // Creates the user, and fails with `user_exists` if the ID is taken.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetUserPasswordRequest) Reset() {
+	*x = SetUserPasswordRequest{}
+	mi := &file_actors_feature_backend_backend_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetUserPasswordRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetUserPasswordRequest) ProtoMessage() {}
+
+func (x *SetUserPasswordRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_backend_backend_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetUserPasswordRequest.ProtoReflect.Descriptor instead.
+func (*SetUserPasswordRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_backend_backend_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *SetUserPasswordRequest) GetUserId() string {
+	if x != nil {
+		return x.UserId
+	}
+	return ""
+}
+
+func (x *SetUserPasswordRequest) GetPassword() string {
+	if x != nil {
+		return x.Password
+	}
+	return ""
+}
+
+func (x *SetUserPasswordRequest) GetCreate() bool {
+	if x != nil {
+		return x.Create
+	}
+	return false
+}
+
+type SetUserPasswordResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetUserPasswordResponse) Reset() {
+	*x = SetUserPasswordResponse{}
+	mi := &file_actors_feature_backend_backend_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetUserPasswordResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetUserPasswordResponse) ProtoMessage() {}
+
+func (x *SetUserPasswordResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_backend_backend_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetUserPasswordResponse.ProtoReflect.Descriptor instead.
+func (*SetUserPasswordResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_backend_backend_proto_rawDescGZIP(), []int{5}
+}
+
+type SetUserMetadataRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	RequestId     string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	UserId        string                 `protobuf:"bytes,2,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	Attributes    []*UserAttribute       `protobuf:"bytes,3,rep,name=attributes,proto3" json:"attributes,omitempty"` // An empty value deletes the attribute.
+	Replace       bool                   `protobuf:"varint,4,opt,name=replace,proto3" json:"replace,omitempty"`      // Deletes all other attributes.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetUserMetadataRequest) Reset() {
+	*x = SetUserMetadataRequest{}
+	mi := &file_actors_feature_backend_backend_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetUserMetadataRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetUserMetadataRequest) ProtoMessage() {}
+
+func (x *SetUserMetadataRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_backend_backend_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetUserMetadataRequest.ProtoReflect.Descriptor instead.
+func (*SetUserMetadataRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_backend_backend_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *SetUserMetadataRequest) GetRequestId() string {
+	if x != nil {
+		return x.RequestId
+	}
+	return ""
+}
+
+func (x *SetUserMetadataRequest) GetUserId() string {
+	if x != nil {
+		return x.UserId
+	}
+	return ""
+}
+
+func (x *SetUserMetadataRequest) GetAttributes() []*UserAttribute {
+	if x != nil {
+		return x.Attributes
+	}
+	return nil
+}
+
+func (x *SetUserMetadataRequest) GetReplace() bool {
+	if x != nil {
+		return x.Replace
+	}
+	return false
+}
+
+type SetUserMetadataResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetUserMetadataResponse) Reset() {
+	*x = SetUserMetadataResponse{}
+	mi := &file_actors_feature_backend_backend_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetUserMetadataResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetUserMetadataResponse) ProtoMessage() {}
+
+func (x *SetUserMetadataResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_backend_backend_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetUserMetadataResponse.ProtoReflect.Descriptor instead.
+func (*SetUserMetadataResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_backend_backend_proto_rawDescGZIP(), []int{7}
+}
+
+type UserAttribute struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Key           string                 `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
+	Value         string                 `protobuf:"bytes,2,opt,name=value,proto3" json:"value,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UserAttribute) Reset() {
+	*x = UserAttribute{}
+	mi := &file_actors_feature_backend_backend_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UserAttribute) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UserAttribute) ProtoMessage() {}
+
+func (x *UserAttribute) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_backend_backend_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UserAttribute.ProtoReflect.Descriptor instead.
+func (*UserAttribute) Descriptor() ([]byte, []int) {
+	return file_actors_feature_backend_backend_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *UserAttribute) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+func (x *UserAttribute) GetValue() string {
+	if x != nil {
+		return x.Value
+	}
+	return ""
+}
+
+// UserMetadata holds the attributes that the app's backend has set for a user.
+type UserMetadata struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Attributes    []*UserAttribute       `protobuf:"bytes,1,rep,name=attributes,proto3" json:"attributes,omitempty"` // Sorted by key.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UserMetadata) Reset() {
+	*x = UserMetadata{}
+	mi := &file_actors_feature_backend_backend_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UserMetadata) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UserMetadata) ProtoMessage() {}
+
+func (x *UserMetadata) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_backend_backend_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UserMetadata.ProtoReflect.Descriptor instead.
+func (*UserMetadata) Descriptor() ([]byte, []int) {
+	return file_actors_feature_backend_backend_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *UserMetadata) GetAttributes() []*UserAttribute {
+	if x != nil {
+		return x.Attributes
+	}
+	return nil
+}
+
 type SuspendUserRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	RequestId     string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
@@ -224,7 +537,7 @@ type SuspendUserRequest struct {
 
 func (x *SuspendUserRequest) Reset() {
 	*x = SuspendUserRequest{}
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[4]
+	mi := &file_actors_feature_backend_backend_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -236,7 +549,7 @@ func (x *SuspendUserRequest) String() string {
 func (*SuspendUserRequest) ProtoMessage() {}
 
 func (x *SuspendUserRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[4]
+	mi := &file_actors_feature_backend_backend_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -249,7 +562,7 @@ func (x *SuspendUserRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SuspendUserRequest.ProtoReflect.Descriptor instead.
 func (*SuspendUserRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_backend_backend_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_backend_backend_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *SuspendUserRequest) GetRequestId() string {
@@ -281,7 +594,7 @@ type SuspendUserResponse struct {
 
 func (x *SuspendUserResponse) Reset() {
 	*x = SuspendUserResponse{}
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[5]
+	mi := &file_actors_feature_backend_backend_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -293,7 +606,7 @@ func (x *SuspendUserResponse) String() string {
 func (*SuspendUserResponse) ProtoMessage() {}
 
 func (x *SuspendUserResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[5]
+	mi := &file_actors_feature_backend_backend_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -306,7 +619,7 @@ func (x *SuspendUserResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SuspendUserResponse.ProtoReflect.Descriptor instead.
 func (*SuspendUserResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_backend_backend_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_backend_backend_proto_rawDescGZIP(), []int{11}
 }
 
 type ReinstateUserRequest struct {
@@ -319,7 +632,7 @@ type ReinstateUserRequest struct {
 
 func (x *ReinstateUserRequest) Reset() {
 	*x = ReinstateUserRequest{}
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[6]
+	mi := &file_actors_feature_backend_backend_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -331,7 +644,7 @@ func (x *ReinstateUserRequest) String() string {
 func (*ReinstateUserRequest) ProtoMessage() {}
 
 func (x *ReinstateUserRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[6]
+	mi := &file_actors_feature_backend_backend_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -344,7 +657,7 @@ func (x *ReinstateUserRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReinstateUserRequest.ProtoReflect.Descriptor instead.
 func (*ReinstateUserRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_backend_backend_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_backend_backend_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ReinstateUserRequest) GetRequestId() string {
@@ -369,7 +682,7 @@ type ReinstateUserResponse struct {
 
 func (x *ReinstateUserResponse) Reset() {
 	*x = ReinstateUserResponse{}
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[7]
+	mi := &file_actors_feature_backend_backend_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -381,7 +694,7 @@ func (x *ReinstateUserResponse) String() string {
 func (*ReinstateUserResponse) ProtoMessage() {}
 
 func (x *ReinstateUserResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[7]
+	mi := &file_actors_feature_backend_backend_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -394,21 +707,21 @@ func (x *ReinstateUserResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReinstateUserResponse.ProtoReflect.Descriptor instead.
 func (*ReinstateUserResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_backend_backend_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_backend_backend_proto_rawDescGZIP(), []int{13}
 }
 
 type UserTokenRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	DeviceId      string                 `protobuf:"bytes,2,opt,name=device_id,json=deviceId,proto3" json:"device_id,omitempty"`
-	ExpiresIn     uint32                 `protobuf:"varint,3,opt,name=expires_in,json=expiresIn,proto3" json:"expires_in,omitempty"` // The token's lifetime in seconds, up to one day. Defaults to `access_token_ttl`.
+	ExpiresIn     uint32                 `protobuf:"varint,3,opt,name=expires_in,json=expiresIn,proto3" json:"expires_in,omitempty"` // The token's lifetime in seconds, up to `token_max_ttl`. Defaults to `access_token_ttl`.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *UserTokenRequest) Reset() {
 	*x = UserTokenRequest{}
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[8]
+	mi := &file_actors_feature_backend_backend_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -420,7 +733,7 @@ func (x *UserTokenRequest) String() string {
 func (*UserTokenRequest) ProtoMessage() {}
 
 func (x *UserTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[8]
+	mi := &file_actors_feature_backend_backend_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -433,7 +746,7 @@ func (x *UserTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UserTokenRequest.ProtoReflect.Descriptor instead.
 func (*UserTokenRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_backend_backend_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_backend_backend_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *UserTokenRequest) GetUserId() string {
@@ -466,7 +779,7 @@ type UserTokenResponse struct {
 
 func (x *UserTokenResponse) Reset() {
 	*x = UserTokenResponse{}
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[9]
+	mi := &file_actors_feature_backend_backend_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -478,7 +791,7 @@ func (x *UserTokenResponse) String() string {
 func (*UserTokenResponse) ProtoMessage() {}
 
 func (x *UserTokenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[9]
+	mi := &file_actors_feature_backend_backend_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -491,7 +804,7 @@ func (x *UserTokenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UserTokenResponse.ProtoReflect.Descriptor instead.
 func (*UserTokenResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_backend_backend_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_backend_backend_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *UserTokenResponse) GetAccessToken() string {
@@ -504,13 +817,14 @@ func (x *UserTokenResponse) GetAccessToken() string {
 type ActAsUserRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Method        string                 `protobuf:"bytes,1,opt,name=method,proto3" json:"method,omitempty"`
+	TokenSeconds  uint32                 `protobuf:"varint,90,opt,name=token_seconds,json=tokenSeconds,proto3" json:"token_seconds,omitempty"` // For Users.Token, the token's lifetime.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ActAsUserRequest) Reset() {
 	*x = ActAsUserRequest{}
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[10]
+	mi := &file_actors_feature_backend_backend_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -522,7 +836,7 @@ func (x *ActAsUserRequest) String() string {
 func (*ActAsUserRequest) ProtoMessage() {}
 
 func (x *ActAsUserRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[10]
+	mi := &file_actors_feature_backend_backend_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -535,7 +849,7 @@ func (x *ActAsUserRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActAsUserRequest.ProtoReflect.Descriptor instead.
 func (*ActAsUserRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_backend_backend_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_backend_backend_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ActAsUserRequest) GetMethod() string {
@@ -543,6 +857,13 @@ func (x *ActAsUserRequest) GetMethod() string {
 		return x.Method
 	}
 	return ""
+}
+
+func (x *ActAsUserRequest) GetTokenSeconds() uint32 {
+	if x != nil {
+		return x.TokenSeconds
+	}
+	return 0
 }
 
 type ActAsUserResponse struct {
@@ -555,7 +876,7 @@ type ActAsUserResponse struct {
 
 func (x *ActAsUserResponse) Reset() {
 	*x = ActAsUserResponse{}
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[11]
+	mi := &file_actors_feature_backend_backend_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -567,7 +888,7 @@ func (x *ActAsUserResponse) String() string {
 func (*ActAsUserResponse) ProtoMessage() {}
 
 func (x *ActAsUserResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[11]
+	mi := &file_actors_feature_backend_backend_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -580,7 +901,7 @@ func (x *ActAsUserResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActAsUserResponse.ProtoReflect.Descriptor instead.
 func (*ActAsUserResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_backend_backend_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_backend_backend_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ActAsUserResponse) GetRequired() *ErrorInfo {
@@ -607,7 +928,7 @@ type CreateKeyRequest struct {
 
 func (x *CreateKeyRequest) Reset() {
 	*x = CreateKeyRequest{}
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[12]
+	mi := &file_actors_feature_backend_backend_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -619,7 +940,7 @@ func (x *CreateKeyRequest) String() string {
 func (*CreateKeyRequest) ProtoMessage() {}
 
 func (x *CreateKeyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[12]
+	mi := &file_actors_feature_backend_backend_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -632,7 +953,7 @@ func (x *CreateKeyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateKeyRequest.ProtoReflect.Descriptor instead.
 func (*CreateKeyRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_backend_backend_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_backend_backend_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *CreateKeyRequest) GetKey() *ServerKey {
@@ -657,7 +978,7 @@ type CreateKeyResponse struct {
 
 func (x *CreateKeyResponse) Reset() {
 	*x = CreateKeyResponse{}
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[13]
+	mi := &file_actors_feature_backend_backend_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -669,7 +990,7 @@ func (x *CreateKeyResponse) String() string {
 func (*CreateKeyResponse) ProtoMessage() {}
 
 func (x *CreateKeyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[13]
+	mi := &file_actors_feature_backend_backend_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -682,7 +1003,7 @@ func (x *CreateKeyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateKeyResponse.ProtoReflect.Descriptor instead.
 func (*CreateKeyResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_backend_backend_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_backend_backend_proto_rawDescGZIP(), []int{19}
 }
 
 type RevokeKeyRequest struct {
@@ -695,7 +1016,7 @@ type RevokeKeyRequest struct {
 
 func (x *RevokeKeyRequest) Reset() {
 	*x = RevokeKeyRequest{}
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[14]
+	mi := &file_actors_feature_backend_backend_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -707,7 +1028,7 @@ func (x *RevokeKeyRequest) String() string {
 func (*RevokeKeyRequest) ProtoMessage() {}
 
 func (x *RevokeKeyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[14]
+	mi := &file_actors_feature_backend_backend_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -720,7 +1041,7 @@ func (x *RevokeKeyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeKeyRequest.ProtoReflect.Descriptor instead.
 func (*RevokeKeyRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_backend_backend_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_backend_backend_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *RevokeKeyRequest) GetName() string {
@@ -745,7 +1066,7 @@ type RevokeKeyResponse struct {
 
 func (x *RevokeKeyResponse) Reset() {
 	*x = RevokeKeyResponse{}
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[15]
+	mi := &file_actors_feature_backend_backend_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -757,7 +1078,7 @@ func (x *RevokeKeyResponse) String() string {
 func (*RevokeKeyResponse) ProtoMessage() {}
 
 func (x *RevokeKeyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[15]
+	mi := &file_actors_feature_backend_backend_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -770,7 +1091,7 @@ func (x *RevokeKeyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeKeyResponse.ProtoReflect.Descriptor instead.
 func (*RevokeKeyResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_backend_backend_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_backend_backend_proto_rawDescGZIP(), []int{21}
 }
 
 type ListKeysRequest struct {
@@ -782,7 +1103,7 @@ type ListKeysRequest struct {
 
 func (x *ListKeysRequest) Reset() {
 	*x = ListKeysRequest{}
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[16]
+	mi := &file_actors_feature_backend_backend_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -794,7 +1115,7 @@ func (x *ListKeysRequest) String() string {
 func (*ListKeysRequest) ProtoMessage() {}
 
 func (x *ListKeysRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[16]
+	mi := &file_actors_feature_backend_backend_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -807,7 +1128,7 @@ func (x *ListKeysRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListKeysRequest.ProtoReflect.Descriptor instead.
 func (*ListKeysRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_backend_backend_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_backend_backend_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ListKeysRequest) GetHash() []byte {
@@ -826,7 +1147,7 @@ type ListKeysResponse struct {
 
 func (x *ListKeysResponse) Reset() {
 	*x = ListKeysResponse{}
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[17]
+	mi := &file_actors_feature_backend_backend_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -838,7 +1159,7 @@ func (x *ListKeysResponse) String() string {
 func (*ListKeysResponse) ProtoMessage() {}
 
 func (x *ListKeysResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[17]
+	mi := &file_actors_feature_backend_backend_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -851,7 +1172,7 @@ func (x *ListKeysResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListKeysResponse.ProtoReflect.Descriptor instead.
 func (*ListKeysResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_backend_backend_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_backend_backend_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ListKeysResponse) GetKeys() []*ServerKey {
@@ -859,6 +1180,51 @@ func (x *ListKeysResponse) GetKeys() []*ServerKey {
 		return x.Keys
 	}
 	return nil
+}
+
+// LongKeyToken records that a server key issued a token for the user that is valid for more than a day.
+type LongKeyToken struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Until         int64                  `protobuf:"varint,1,opt,name=until,proto3" json:"until,omitempty"` // When the last such token has expired, in Unix milliseconds.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LongKeyToken) Reset() {
+	*x = LongKeyToken{}
+	mi := &file_actors_feature_backend_backend_proto_msgTypes[24]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LongKeyToken) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LongKeyToken) ProtoMessage() {}
+
+func (x *LongKeyToken) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_backend_backend_proto_msgTypes[24]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LongKeyToken.ProtoReflect.Descriptor instead.
+func (*LongKeyToken) Descriptor() ([]byte, []int) {
+	return file_actors_feature_backend_backend_proto_rawDescGZIP(), []int{24}
+}
+
+func (x *LongKeyToken) GetUntil() int64 {
+	if x != nil {
+		return x.Until
+	}
+	return 0
 }
 
 // A ServerKey is an API key for an app's backend. The row key is the first 8 bytes of its hash.
@@ -877,7 +1243,7 @@ type ServerKey struct {
 
 func (x *ServerKey) Reset() {
 	*x = ServerKey{}
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[18]
+	mi := &file_actors_feature_backend_backend_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -889,7 +1255,7 @@ func (x *ServerKey) String() string {
 func (*ServerKey) ProtoMessage() {}
 
 func (x *ServerKey) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_backend_backend_proto_msgTypes[18]
+	mi := &file_actors_feature_backend_backend_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -902,7 +1268,7 @@ func (x *ServerKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServerKey.ProtoReflect.Descriptor instead.
 func (*ServerKey) Descriptor() ([]byte, []int) {
-	return file_actors_feature_backend_backend_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_backend_backend_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ServerKey) GetName() string {
@@ -958,18 +1324,42 @@ var File_actors_feature_backend_backend_proto protoreflect.FileDescriptor
 
 const file_actors_feature_backend_backend_proto_rawDesc = "" +
 	"\n" +
-	"$actors/feature/backend/backend.proto\x12\akith.v1\x1a\x16actors/pb/kernel.proto\x1a\x17actors/pb/options.proto\",\n" +
+	"$actors/feature/backend/backend.proto\x12\akith.v1\x1a(actors/feature/directory/directory.proto\x1a\x16actors/pb/kernel.proto\x1a\x17actors/pb/options.proto\",\n" +
 	"\x11CreateUserRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\".\n" +
 	"\x12CreateUserResponse\x12\x18\n" +
 	"\acreated\x18\x01 \x01(\bR\acreated\")\n" +
 	"\x0eGetUserRequest\x12\x17\n" +
-	"\auser_id\x18\x01 \x01(\tR\x06userId\"m\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\"\xc0\x01\n" +
 	"\x0fGetUserResponse\x12\x1d\n" +
 	"\n" +
 	"created_at\x18\x01 \x01(\x03R\tcreatedAt\x12\x16\n" +
 	"\x06online\x18\x02 \x01(\bR\x06online\x12#\n" +
-	"\rsuspended_for\x18\x03 \x01(\tR\fsuspendedFor\"j\n" +
+	"\rsuspended_for\x18\x03 \x01(\tR\fsuspendedFor\x12\x1d\n" +
+	"\n" +
+	"first_name\x18Z \x01(\tR\tfirstName\x122\n" +
+	"\bmetadata\x18[ \x03(\v2\x16.kith.v1.UserAttributeR\bmetadata\"e\n" +
+	"\x16SetUserPasswordRequest\x12\x17\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1a\n" +
+	"\bpassword\x18\x02 \x01(\tR\bpassword\x12\x16\n" +
+	"\x06create\x18\x03 \x01(\bR\x06create\"\x19\n" +
+	"\x17SetUserPasswordResponse\"\xa2\x01\n" +
+	"\x16SetUserMetadataRequest\x12\x1d\n" +
+	"\n" +
+	"request_id\x18\x01 \x01(\tR\trequestId\x12\x17\n" +
+	"\auser_id\x18\x02 \x01(\tR\x06userId\x126\n" +
+	"\n" +
+	"attributes\x18\x03 \x03(\v2\x16.kith.v1.UserAttributeR\n" +
+	"attributes\x12\x18\n" +
+	"\areplace\x18\x04 \x01(\bR\areplace\"\x19\n" +
+	"\x17SetUserMetadataResponse\"C\n" +
+	"\rUserAttribute\x12\x16\n" +
+	"\x03key\x18\x01 \x01(\tB\x04\xb8\xb5\x18\x03R\x03key\x12\x1a\n" +
+	"\x05value\x18\x02 \x01(\tB\x04\xb8\xb5\x18\x03R\x05value\"\x96\x01\n" +
+	"\fUserMetadata\x126\n" +
+	"\n" +
+	"attributes\x18\x01 \x03(\v2\x16.kith.v1.UserAttributeR\n" +
+	"attributes:N\x9a\xb5\x18J\b\xf0\b\x1a6to store the details that the app adds to your account*\aprofile0\x01@\x01X\x01\"j\n" +
 	"\x12SuspendUserRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x17\n" +
@@ -987,9 +1377,10 @@ const file_actors_feature_backend_backend_proto_rawDesc = "" +
 	"\n" +
 	"expires_in\x18\x03 \x01(\rR\texpiresIn\"6\n" +
 	"\x11UserTokenResponse\x12!\n" +
-	"\faccess_token\x18\x01 \x01(\tR\vaccessToken\"*\n" +
+	"\faccess_token\x18\x01 \x01(\tR\vaccessToken\"O\n" +
 	"\x10ActAsUserRequest\x12\x16\n" +
-	"\x06method\x18\x01 \x01(\tR\x06method\"c\n" +
+	"\x06method\x18\x01 \x01(\tR\x06method\x12#\n" +
+	"\rtoken_seconds\x18Z \x01(\rR\ftokenSeconds\"c\n" +
 	"\x11ActAsUserResponse\x12.\n" +
 	"\brequired\x18\x02 \x01(\v2\x12.kith.v1.ErrorInfoR\brequired\x12\x18\n" +
 	"\alimited\x18# \x01(\bR\alimitedJ\x04\b\x01\x10\x02\"R\n" +
@@ -1004,7 +1395,9 @@ const file_actors_feature_backend_backend_proto_rawDesc = "" +
 	"\x0fListKeysRequest\x12\x12\n" +
 	"\x04hash\x18\x01 \x01(\fR\x04hash\":\n" +
 	"\x10ListKeysResponse\x12&\n" +
-	"\x04keys\x18\x01 \x03(\v2\x12.kith.v1.ServerKeyR\x04keys\"\x92\x02\n" +
+	"\x04keys\x18\x01 \x03(\v2\x12.kith.v1.ServerKeyR\x04keys\"z\n" +
+	"\fLongKeyToken\x12\x14\n" +
+	"\x05until\x18\x01 \x01(\x03R\x05until:T\x9a\xb5\x18P\b\xf1\b\x1a4to detect when someone else signs in to your account*\bsecurity0\x01@\x01X\x01r\x05until\"\x92\x02\n" +
 	"\tServerKey\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04hash\x18\x02 \x01(\fR\x04hash\x12)\n" +
@@ -1013,20 +1406,24 @@ const file_actors_feature_backend_backend_proto_rawDesc = "" +
 	"\n" +
 	"created_at\x18\x05 \x01(\x03R\tcreatedAt\x12\x14\n" +
 	"\x05until\x18\x06 \x01(\x03R\x05until\x12#\n" +
-	"\rclient_secret\x18\a \x01(\bR\fclientSecret:<\x9a\xb5\x188\b\x98\x02\x1a#to authenticate the app’s backend0\x03@\x01J\x01\x06X\x01r\x05until2\x93\x04\n" +
+	"\rclient_secret\x18\a \x01(\bR\fclientSecret:<\x9a\xb5\x188\b\x98\x02\x1a#to authenticate the app’s backend0\x03@\x01J\x01\x06X\x01r\x05until2\xac\x06\n" +
 	"\x05Users\x12X\n" +
-	"\x06Create\x12\x1a.kith.v1.CreateUserRequest\x1a\x1b.kith.v1.CreateUserResponse\"\x15\x8a\xb5\x18\x11\b\x01\x12\auser_id(\x01@\x01p\x03\x12R\n" +
+	"\x06Create\x12\x1a.kith.v1.CreateUserRequest\x1a\x1b.kith.v1.CreateUserResponse\"\x15\x8a\xb5\x18\x11\b\x01\x12\auser_id(\x01@\x01p\x03\x12N\n" +
+	"\x04List\x12\x19.kith.v1.ListUsersRequest\x1a\x1a.kith.v1.ListUsersResponse\"\x0f\x8a\xb5\x18\b\b\x04(\x01@\x01p\x03\x90\x02\x01\x12R\n" +
 	"\x03Get\x12\x17.kith.v1.GetUserRequest\x1a\x18.kith.v1.GetUserResponse\"\x18\x8a\xb5\x18\x11\b\x01\x12\auser_id(\x01@\x01p\x03\x90\x02\x01\x12]\n" +
 	"\aSuspend\x12\x1b.kith.v1.SuspendUserRequest\x1a\x1c.kith.v1.SuspendUserResponse\"\x17\x8a\xb5\x18\x13\b\x01\x12\auser_id(\x010\x01@\x01p\x05\x12a\n" +
 	"\tReinstate\x12\x1d.kith.v1.ReinstateUserRequest\x1a\x1e.kith.v1.ReinstateUserResponse\"\x15\x8a\xb5\x18\x11\b\x01\x12\auser_id(\x01@\x01p\x05\x12L\n" +
-	"\x05Token\x12\x19.kith.v1.UserTokenRequest\x1a\x1a.kith.v1.UserTokenResponse\"\f\x8a\xb5\x18\b(\x01@\x01`\x01p\x06\x12L\n" +
+	"\x05Token\x12\x19.kith.v1.UserTokenRequest\x1a\x1a.kith.v1.UserTokenResponse\"\f\x8a\xb5\x18\b(\x01@\x01`\x01p\x06\x12^\n" +
+	"\vSetPassword\x12\x1f.kith.v1.SetUserPasswordRequest\x1a .kith.v1.SetUserPasswordResponse\"\f\x8a\xb5\x18\b(\x01@\x01`\x01p\x06\x12g\n" +
+	"\vSetMetadata\x12\x1f.kith.v1.SetUserMetadataRequest\x1a .kith.v1.SetUserMetadataResponse\"\x15\x8a\xb5\x18\x11\b\x01\x12\auser_id(\x01@\x01p\x03\x12L\n" +
 	"\x05ActAs\x12\x19.kith.v1.ActAsUserRequest\x1a\x1a.kith.v1.ActAsUserResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x012\xf4\x01\n" +
 	"\n" +
 	"ServerKeys\x12K\n" +
 	"\x06Create\x12\x19.kith.v1.CreateKeyRequest\x1a\x1a.kith.v1.CreateKeyResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x04(\x01@\x01\x12M\n" +
 	"\x06Revoke\x12\x19.kith.v1.RevokeKeyRequest\x1a\x1a.kith.v1.RevokeKeyResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12J\n" +
-	"\x04List\x12\x18.kith.v1.ListKeysRequest\x1a\x19.kith.v1.ListKeysResponse\"\r\x8a\xb5\x18\x06\b\x04(\x01@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\x04List\x12\x18.kith.v1.ListKeysRequest\x1a\x19.kith.v1.ListKeysResponse\"\r\x8a\xb5\x18\x06\b\x04(\x01@\x01\x90\x02\x01B\x85\x02\xaa\xb6\x18\xf0\x01\n" +
+	"6to store the details that the app adds to your account\x1a\x83\x01чтобы хранить сведения, которые приложение добавляет к вашему аккаунту\"0用于保存应用为你的账号添加的信息Z\x0ekith/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_backend_backend_proto_rawDescOnce sync.Once
@@ -1040,58 +1437,76 @@ func file_actors_feature_backend_backend_proto_rawDescGZIP() []byte {
 	return file_actors_feature_backend_backend_proto_rawDescData
 }
 
-var file_actors_feature_backend_backend_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
+var file_actors_feature_backend_backend_proto_msgTypes = make([]protoimpl.MessageInfo, 26)
 var file_actors_feature_backend_backend_proto_goTypes = []any{
-	(*CreateUserRequest)(nil),     // 0: kith.v1.CreateUserRequest
-	(*CreateUserResponse)(nil),    // 1: kith.v1.CreateUserResponse
-	(*GetUserRequest)(nil),        // 2: kith.v1.GetUserRequest
-	(*GetUserResponse)(nil),       // 3: kith.v1.GetUserResponse
-	(*SuspendUserRequest)(nil),    // 4: kith.v1.SuspendUserRequest
-	(*SuspendUserResponse)(nil),   // 5: kith.v1.SuspendUserResponse
-	(*ReinstateUserRequest)(nil),  // 6: kith.v1.ReinstateUserRequest
-	(*ReinstateUserResponse)(nil), // 7: kith.v1.ReinstateUserResponse
-	(*UserTokenRequest)(nil),      // 8: kith.v1.UserTokenRequest
-	(*UserTokenResponse)(nil),     // 9: kith.v1.UserTokenResponse
-	(*ActAsUserRequest)(nil),      // 10: kith.v1.ActAsUserRequest
-	(*ActAsUserResponse)(nil),     // 11: kith.v1.ActAsUserResponse
-	(*CreateKeyRequest)(nil),      // 12: kith.v1.CreateKeyRequest
-	(*CreateKeyResponse)(nil),     // 13: kith.v1.CreateKeyResponse
-	(*RevokeKeyRequest)(nil),      // 14: kith.v1.RevokeKeyRequest
-	(*RevokeKeyResponse)(nil),     // 15: kith.v1.RevokeKeyResponse
-	(*ListKeysRequest)(nil),       // 16: kith.v1.ListKeysRequest
-	(*ListKeysResponse)(nil),      // 17: kith.v1.ListKeysResponse
-	(*ServerKey)(nil),             // 18: kith.v1.ServerKey
-	(*ErrorInfo)(nil),             // 19: kith.v1.ErrorInfo
-	(Op_Scope)(0),                 // 20: kith.v1.Op.Scope
+	(*CreateUserRequest)(nil),       // 0: kith.v1.CreateUserRequest
+	(*CreateUserResponse)(nil),      // 1: kith.v1.CreateUserResponse
+	(*GetUserRequest)(nil),          // 2: kith.v1.GetUserRequest
+	(*GetUserResponse)(nil),         // 3: kith.v1.GetUserResponse
+	(*SetUserPasswordRequest)(nil),  // 4: kith.v1.SetUserPasswordRequest
+	(*SetUserPasswordResponse)(nil), // 5: kith.v1.SetUserPasswordResponse
+	(*SetUserMetadataRequest)(nil),  // 6: kith.v1.SetUserMetadataRequest
+	(*SetUserMetadataResponse)(nil), // 7: kith.v1.SetUserMetadataResponse
+	(*UserAttribute)(nil),           // 8: kith.v1.UserAttribute
+	(*UserMetadata)(nil),            // 9: kith.v1.UserMetadata
+	(*SuspendUserRequest)(nil),      // 10: kith.v1.SuspendUserRequest
+	(*SuspendUserResponse)(nil),     // 11: kith.v1.SuspendUserResponse
+	(*ReinstateUserRequest)(nil),    // 12: kith.v1.ReinstateUserRequest
+	(*ReinstateUserResponse)(nil),   // 13: kith.v1.ReinstateUserResponse
+	(*UserTokenRequest)(nil),        // 14: kith.v1.UserTokenRequest
+	(*UserTokenResponse)(nil),       // 15: kith.v1.UserTokenResponse
+	(*ActAsUserRequest)(nil),        // 16: kith.v1.ActAsUserRequest
+	(*ActAsUserResponse)(nil),       // 17: kith.v1.ActAsUserResponse
+	(*CreateKeyRequest)(nil),        // 18: kith.v1.CreateKeyRequest
+	(*CreateKeyResponse)(nil),       // 19: kith.v1.CreateKeyResponse
+	(*RevokeKeyRequest)(nil),        // 20: kith.v1.RevokeKeyRequest
+	(*RevokeKeyResponse)(nil),       // 21: kith.v1.RevokeKeyResponse
+	(*ListKeysRequest)(nil),         // 22: kith.v1.ListKeysRequest
+	(*ListKeysResponse)(nil),        // 23: kith.v1.ListKeysResponse
+	(*LongKeyToken)(nil),            // 24: kith.v1.LongKeyToken
+	(*ServerKey)(nil),               // 25: kith.v1.ServerKey
+	(*ErrorInfo)(nil),               // 26: kith.v1.ErrorInfo
+	(Op_Scope)(0),                   // 27: kith.v1.Op.Scope
+	(*ListUsersRequest)(nil),        // 28: kith.v1.ListUsersRequest
+	(*ListUsersResponse)(nil),       // 29: kith.v1.ListUsersResponse
 }
 var file_actors_feature_backend_backend_proto_depIdxs = []int32{
-	19, // 0: kith.v1.ActAsUserResponse.required:type_name -> kith.v1.ErrorInfo
-	18, // 1: kith.v1.CreateKeyRequest.key:type_name -> kith.v1.ServerKey
-	18, // 2: kith.v1.ListKeysResponse.keys:type_name -> kith.v1.ServerKey
-	20, // 3: kith.v1.ServerKey.scopes:type_name -> kith.v1.Op.Scope
-	0,  // 4: kith.v1.Users.Create:input_type -> kith.v1.CreateUserRequest
-	2,  // 5: kith.v1.Users.Get:input_type -> kith.v1.GetUserRequest
-	4,  // 6: kith.v1.Users.Suspend:input_type -> kith.v1.SuspendUserRequest
-	6,  // 7: kith.v1.Users.Reinstate:input_type -> kith.v1.ReinstateUserRequest
-	8,  // 8: kith.v1.Users.Token:input_type -> kith.v1.UserTokenRequest
-	10, // 9: kith.v1.Users.ActAs:input_type -> kith.v1.ActAsUserRequest
-	12, // 10: kith.v1.ServerKeys.Create:input_type -> kith.v1.CreateKeyRequest
-	14, // 11: kith.v1.ServerKeys.Revoke:input_type -> kith.v1.RevokeKeyRequest
-	16, // 12: kith.v1.ServerKeys.List:input_type -> kith.v1.ListKeysRequest
-	1,  // 13: kith.v1.Users.Create:output_type -> kith.v1.CreateUserResponse
-	3,  // 14: kith.v1.Users.Get:output_type -> kith.v1.GetUserResponse
-	5,  // 15: kith.v1.Users.Suspend:output_type -> kith.v1.SuspendUserResponse
-	7,  // 16: kith.v1.Users.Reinstate:output_type -> kith.v1.ReinstateUserResponse
-	9,  // 17: kith.v1.Users.Token:output_type -> kith.v1.UserTokenResponse
-	11, // 18: kith.v1.Users.ActAs:output_type -> kith.v1.ActAsUserResponse
-	13, // 19: kith.v1.ServerKeys.Create:output_type -> kith.v1.CreateKeyResponse
-	15, // 20: kith.v1.ServerKeys.Revoke:output_type -> kith.v1.RevokeKeyResponse
-	17, // 21: kith.v1.ServerKeys.List:output_type -> kith.v1.ListKeysResponse
-	13, // [13:22] is the sub-list for method output_type
-	4,  // [4:13] is the sub-list for method input_type
-	4,  // [4:4] is the sub-list for extension type_name
-	4,  // [4:4] is the sub-list for extension extendee
-	0,  // [0:4] is the sub-list for field type_name
+	8,  // 0: kith.v1.GetUserResponse.metadata:type_name -> kith.v1.UserAttribute
+	8,  // 1: kith.v1.SetUserMetadataRequest.attributes:type_name -> kith.v1.UserAttribute
+	8,  // 2: kith.v1.UserMetadata.attributes:type_name -> kith.v1.UserAttribute
+	26, // 3: kith.v1.ActAsUserResponse.required:type_name -> kith.v1.ErrorInfo
+	25, // 4: kith.v1.CreateKeyRequest.key:type_name -> kith.v1.ServerKey
+	25, // 5: kith.v1.ListKeysResponse.keys:type_name -> kith.v1.ServerKey
+	27, // 6: kith.v1.ServerKey.scopes:type_name -> kith.v1.Op.Scope
+	0,  // 7: kith.v1.Users.Create:input_type -> kith.v1.CreateUserRequest
+	28, // 8: kith.v1.Users.List:input_type -> kith.v1.ListUsersRequest
+	2,  // 9: kith.v1.Users.Get:input_type -> kith.v1.GetUserRequest
+	10, // 10: kith.v1.Users.Suspend:input_type -> kith.v1.SuspendUserRequest
+	12, // 11: kith.v1.Users.Reinstate:input_type -> kith.v1.ReinstateUserRequest
+	14, // 12: kith.v1.Users.Token:input_type -> kith.v1.UserTokenRequest
+	4,  // 13: kith.v1.Users.SetPassword:input_type -> kith.v1.SetUserPasswordRequest
+	6,  // 14: kith.v1.Users.SetMetadata:input_type -> kith.v1.SetUserMetadataRequest
+	16, // 15: kith.v1.Users.ActAs:input_type -> kith.v1.ActAsUserRequest
+	18, // 16: kith.v1.ServerKeys.Create:input_type -> kith.v1.CreateKeyRequest
+	20, // 17: kith.v1.ServerKeys.Revoke:input_type -> kith.v1.RevokeKeyRequest
+	22, // 18: kith.v1.ServerKeys.List:input_type -> kith.v1.ListKeysRequest
+	1,  // 19: kith.v1.Users.Create:output_type -> kith.v1.CreateUserResponse
+	29, // 20: kith.v1.Users.List:output_type -> kith.v1.ListUsersResponse
+	3,  // 21: kith.v1.Users.Get:output_type -> kith.v1.GetUserResponse
+	11, // 22: kith.v1.Users.Suspend:output_type -> kith.v1.SuspendUserResponse
+	13, // 23: kith.v1.Users.Reinstate:output_type -> kith.v1.ReinstateUserResponse
+	15, // 24: kith.v1.Users.Token:output_type -> kith.v1.UserTokenResponse
+	5,  // 25: kith.v1.Users.SetPassword:output_type -> kith.v1.SetUserPasswordResponse
+	7,  // 26: kith.v1.Users.SetMetadata:output_type -> kith.v1.SetUserMetadataResponse
+	17, // 27: kith.v1.Users.ActAs:output_type -> kith.v1.ActAsUserResponse
+	19, // 28: kith.v1.ServerKeys.Create:output_type -> kith.v1.CreateKeyResponse
+	21, // 29: kith.v1.ServerKeys.Revoke:output_type -> kith.v1.RevokeKeyResponse
+	23, // 30: kith.v1.ServerKeys.List:output_type -> kith.v1.ListKeysResponse
+	19, // [19:31] is the sub-list for method output_type
+	7,  // [7:19] is the sub-list for method input_type
+	7,  // [7:7] is the sub-list for extension type_name
+	7,  // [7:7] is the sub-list for extension extendee
+	0,  // [0:7] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_backend_backend_proto_init() }
@@ -1099,6 +1514,7 @@ func file_actors_feature_backend_backend_proto_init() {
 	if File_actors_feature_backend_backend_proto != nil {
 		return
 	}
+	file_actors_feature_directory_directory_proto_init()
 	file_actors_pb_kernel_proto_init()
 	file_actors_pb_options_proto_init()
 	type x struct{}
@@ -1107,7 +1523,7 @@ func file_actors_feature_backend_backend_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_backend_backend_proto_rawDesc), len(file_actors_feature_backend_backend_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   19,
+			NumMessages:   26,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

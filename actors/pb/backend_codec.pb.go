@@ -37,6 +37,58 @@ func (m *GetUserResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 func (m *GetUserResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
 func (m *GetUserResponse) CloneVT() *GetUserResponse  { return ProtoClone(m).(*GetUserResponse) }
 
+func (m *SetUserPasswordRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *SetUserPasswordRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *SetUserPasswordRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *SetUserPasswordRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *SetUserPasswordRequest) CloneVT() *SetUserPasswordRequest {
+	return ProtoClone(m).(*SetUserPasswordRequest)
+}
+
+func (m *SetUserPasswordResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *SetUserPasswordResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *SetUserPasswordResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *SetUserPasswordResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *SetUserPasswordResponse) CloneVT() *SetUserPasswordResponse {
+	return ProtoClone(m).(*SetUserPasswordResponse)
+}
+
+func (m *SetUserMetadataRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *SetUserMetadataRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *SetUserMetadataRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *SetUserMetadataRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *SetUserMetadataRequest) CloneVT() *SetUserMetadataRequest {
+	return ProtoClone(m).(*SetUserMetadataRequest)
+}
+
+func (m *SetUserMetadataResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *SetUserMetadataResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *SetUserMetadataResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *SetUserMetadataResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *SetUserMetadataResponse) CloneVT() *SetUserMetadataResponse {
+	return ProtoClone(m).(*SetUserMetadataResponse)
+}
+
+func (m *UserAttribute) SizeVT() int                                  { return ProtoSize(m) }
+func (m *UserAttribute) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
+func (m *UserAttribute) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
+func (m *UserAttribute) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
+func (m *UserAttribute) CloneVT() *UserAttribute                      { return ProtoClone(m).(*UserAttribute) }
+
+func (m *UserMetadata) SizeVT() int                                  { return ProtoSize(m) }
+func (m *UserMetadata) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
+func (m *UserMetadata) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
+func (m *UserMetadata) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
+func (m *UserMetadata) CloneVT() *UserMetadata                       { return ProtoClone(m).(*UserMetadata) }
+
 func (m *SuspendUserRequest) SizeVT() int                { return ProtoSize(m) }
 func (m *SuspendUserRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
 func (m *SuspendUserRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
@@ -156,6 +208,12 @@ func (m *ListKeysResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 }
 func (m *ListKeysResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
 func (m *ListKeysResponse) CloneVT() *ListKeysResponse { return ProtoClone(m).(*ListKeysResponse) }
+
+func (m *LongKeyToken) SizeVT() int                                  { return ProtoSize(m) }
+func (m *LongKeyToken) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
+func (m *LongKeyToken) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
+func (m *LongKeyToken) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
+func (m *LongKeyToken) CloneVT() *LongKeyToken                       { return ProtoClone(m).(*LongKeyToken) }
 
 func (m *ServerKey) SizeVT() int                                  { return ProtoSize(m) }
 func (m *ServerKey) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }

@@ -1293,6 +1293,7 @@ type Conversation struct {
 	Roster          uint32   `protobuf:"varint,39,opt,name=roster,proto3" json:"roster,omitempty"`                                            // In an encrypted conversation, the version of its members and their addresses.
 	DelistedBy      []uint64 `protobuf:"varint,46,rep,packed,name=delisted_by,json=delistedBy,proto3" json:"delisted_by,omitempty"`           // The cases whose DELISTED sanctions are active.
 	Bots            []uint64 `protobuf:"varint,47,rep,packed,name=bots,proto3" json:"bots,omitempty"`                                         // The user numbers of the bots that are current members.
+	MaxMembers      uint32   `protobuf:"varint,93,opt,name=max_members,json=maxMembers,proto3" json:"max_members,omitempty"`                  // A group's own member limit. Zero means the policy's limit.
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -1635,6 +1636,75 @@ func (x *Conversation) GetBots() []uint64 {
 	return nil
 }
 
+func (x *Conversation) GetMaxMembers() uint32 {
+	if x != nil {
+		return x.MaxMembers
+	}
+	return 0
+}
+
+// ChatDetails contains app-defined information about a group or room. Members can read it, but the web client
+// does not display it. In a request, an unset field keeps its value, and an empty string clears it.
+type ChatDetails struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Description   *string                `protobuf:"bytes,1,opt,name=description,proto3,oneof" json:"description,omitempty"`              // Up to 512 characters.
+	AvatarUrl     *string                `protobuf:"bytes,2,opt,name=avatar_url,json=avatarUrl,proto3,oneof" json:"avatar_url,omitempty"` // Up to 1,024 bytes. The server never fetches it.
+	Metadata      *string                `protobuf:"bytes,3,opt,name=metadata,proto3,oneof" json:"metadata,omitempty"`                    // Up to 8 KiB of text in any format, such as JSON.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ChatDetails) Reset() {
+	*x = ChatDetails{}
+	mi := &file_actors_conversation_conversation_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ChatDetails) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ChatDetails) ProtoMessage() {}
+
+func (x *ChatDetails) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_conversation_conversation_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ChatDetails.ProtoReflect.Descriptor instead.
+func (*ChatDetails) Descriptor() ([]byte, []int) {
+	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *ChatDetails) GetDescription() string {
+	if x != nil && x.Description != nil {
+		return *x.Description
+	}
+	return ""
+}
+
+func (x *ChatDetails) GetAvatarUrl() string {
+	if x != nil && x.AvatarUrl != nil {
+		return *x.AvatarUrl
+	}
+	return ""
+}
+
+func (x *ChatDetails) GetMetadata() string {
+	if x != nil && x.Metadata != nil {
+		return *x.Metadata
+	}
+	return ""
+}
+
 // Permissions sets the minimum rank for each action. ROLE_UNSPECIFIED keeps the current value in an
 // update, and selects the default in a new group.
 type Permissions struct {
@@ -1654,7 +1724,7 @@ type Permissions struct {
 
 func (x *Permissions) Reset() {
 	*x = Permissions{}
-	mi := &file_actors_conversation_conversation_proto_msgTypes[13]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1666,7 +1736,7 @@ func (x *Permissions) String() string {
 func (*Permissions) ProtoMessage() {}
 
 func (x *Permissions) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_conversation_conversation_proto_msgTypes[13]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1679,7 +1749,7 @@ func (x *Permissions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Permissions.ProtoReflect.Descriptor instead.
 func (*Permissions) Descriptor() ([]byte, []int) {
-	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{13}
+	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Permissions) GetSend() Role {
@@ -1726,7 +1796,7 @@ type HiddenMessage struct {
 
 func (x *HiddenMessage) Reset() {
 	*x = HiddenMessage{}
-	mi := &file_actors_conversation_conversation_proto_msgTypes[14]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1738,7 +1808,7 @@ func (x *HiddenMessage) String() string {
 func (*HiddenMessage) ProtoMessage() {}
 
 func (x *HiddenMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_conversation_conversation_proto_msgTypes[14]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1751,7 +1821,7 @@ func (x *HiddenMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HiddenMessage.ProtoReflect.Descriptor instead.
 func (*HiddenMessage) Descriptor() ([]byte, []int) {
-	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{14}
+	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{15}
 }
 
 // A HiddenCount contains the number of members who deleted a message for themselves. When all
@@ -1766,7 +1836,7 @@ type HiddenCount struct {
 
 func (x *HiddenCount) Reset() {
 	*x = HiddenCount{}
-	mi := &file_actors_conversation_conversation_proto_msgTypes[15]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1778,7 +1848,7 @@ func (x *HiddenCount) String() string {
 func (*HiddenCount) ProtoMessage() {}
 
 func (x *HiddenCount) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_conversation_conversation_proto_msgTypes[15]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1791,7 +1861,7 @@ func (x *HiddenCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HiddenCount.ProtoReflect.Descriptor instead.
 func (*HiddenCount) Descriptor() ([]byte, []int) {
-	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{15}
+	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *HiddenCount) GetMembers() uint32 {
@@ -1823,7 +1893,7 @@ type MessageBitmap struct {
 
 func (x *MessageBitmap) Reset() {
 	*x = MessageBitmap{}
-	mi := &file_actors_conversation_conversation_proto_msgTypes[16]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1835,7 +1905,7 @@ func (x *MessageBitmap) String() string {
 func (*MessageBitmap) ProtoMessage() {}
 
 func (x *MessageBitmap) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_conversation_conversation_proto_msgTypes[16]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1848,7 +1918,7 @@ func (x *MessageBitmap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageBitmap.ProtoReflect.Descriptor instead.
 func (*MessageBitmap) Descriptor() ([]byte, []int) {
-	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{16}
+	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *MessageBitmap) GetBits() []byte {
@@ -1869,7 +1939,7 @@ type ExpiryWatermark struct {
 
 func (x *ExpiryWatermark) Reset() {
 	*x = ExpiryWatermark{}
-	mi := &file_actors_conversation_conversation_proto_msgTypes[17]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1881,7 +1951,7 @@ func (x *ExpiryWatermark) String() string {
 func (*ExpiryWatermark) ProtoMessage() {}
 
 func (x *ExpiryWatermark) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_conversation_conversation_proto_msgTypes[17]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1894,7 +1964,7 @@ func (x *ExpiryWatermark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpiryWatermark.ProtoReflect.Descriptor instead.
 func (*ExpiryWatermark) Descriptor() ([]byte, []int) {
-	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{17}
+	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ExpiryWatermark) GetSeq() uint64 {
@@ -1923,7 +1993,7 @@ type RecentlyHidden struct {
 
 func (x *RecentlyHidden) Reset() {
 	*x = RecentlyHidden{}
-	mi := &file_actors_conversation_conversation_proto_msgTypes[18]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1935,7 +2005,7 @@ func (x *RecentlyHidden) String() string {
 func (*RecentlyHidden) ProtoMessage() {}
 
 func (x *RecentlyHidden) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_conversation_conversation_proto_msgTypes[18]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1948,7 +2018,7 @@ func (x *RecentlyHidden) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecentlyHidden.ProtoReflect.Descriptor instead.
 func (*RecentlyHidden) Descriptor() ([]byte, []int) {
-	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{18}
+	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *RecentlyHidden) GetRevision() uint64 {
@@ -2063,7 +2133,7 @@ const file_actors_conversation_conversation_proto_rawDesc = "" +
 	"\fMemberNumber\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1f\n" +
 	"\vuser_number\x18\x02 \x01(\x04R\n" +
-	"userNumber:]\x9a\xb5\x18Y\b\x11\x1a-to identify the author of a message or action*\x1dconversations/<id>/membership0\x01@\x01J\x01\x02X\x01\"\xf2\r\n" +
+	"userNumber:]\x9a\xb5\x18Y\b\x11\x1a-to identify the author of a message or action*\x1dconversations/<id>/membership0\x01@\x01J\x01\x02X\x01\"\x93\x0e\n" +
 	"\fConversation\x12.\n" +
 	"\x04type\x18\x01 \x01(\x0e2\x1a.kith.v1.Conversation.TypeR\x04type\x12\x18\n" +
 	"\amembers\x18\x02 \x01(\rR\amembers\x12\x1f\n" +
@@ -2120,7 +2190,9 @@ const file_actors_conversation_conversation_proto_rawDesc = "" +
 	"\x06roster\x18' \x01(\rB\x04\xb0\xb5\x18\x01R\x06roster\x12%\n" +
 	"\vdelisted_by\x18. \x03(\x04B\x04\xb0\xb5\x18\x01R\n" +
 	"delistedBy\x12\x18\n" +
-	"\x04bots\x18/ \x03(\x04B\x04\xb0\xb5\x18\x01R\x04bots\"\x83\x01\n" +
+	"\x04bots\x18/ \x03(\x04B\x04\xb0\xb5\x18\x01R\x04bots\x12\x1f\n" +
+	"\vmax_members\x18] \x01(\rR\n" +
+	"maxMembers\"\x83\x01\n" +
 	"\x04Type\x12\x14\n" +
 	"\x10TYPE_UNSPECIFIED\x10\x00\x12\n" +
 	"\n" +
@@ -2142,7 +2214,15 @@ const file_actors_conversation_conversation_proto_rawDesc = "" +
 	"\n" +
 	"\x06LISTED\x10\x02\x12\n" +
 	"\n" +
-	"\x06PUBLIC\x10\x03:S\x9a\xb5\x18O\b\x12\x1a1to keep a chat’s details and member permissions*\x12conversations/<id>0\x03@\x01X\x01J\x04\b\x17\x10\x18\"\xd9\x01\n" +
+	"\x06PUBLIC\x10\x03:S\x9a\xb5\x18O\b\x12\x1a1to keep a chat’s details and member permissions*\x12conversations/<id>0\x03@\x01X\x01J\x04\b\x17\x10\x18\"\xe6\x01\n" +
+	"\vChatDetails\x12%\n" +
+	"\vdescription\x18\x01 \x01(\tH\x00R\vdescription\x88\x01\x01\x12\"\n" +
+	"\n" +
+	"avatar_url\x18\x02 \x01(\tH\x01R\tavatarUrl\x88\x01\x01\x12\x1f\n" +
+	"\bmetadata\x18\x03 \x01(\tH\x02R\bmetadata\x88\x01\x01:?\x9a\xb5\x18;\b\xf8\b\x1a0to keep an app’s details about a group or room0\x03@\x01X\x01B\x0e\n" +
+	"\f_descriptionB\r\n" +
+	"\v_avatar_urlB\v\n" +
+	"\t_metadata\"\xd9\x01\n" +
 	"\vPermissions\x12!\n" +
 	"\x04send\x18\x01 \x01(\x0e2\r.kith.v1.RoleR\x04send\x12%\n" +
 	"\x06invite\x18\x02 \x01(\x0e2\r.kith.v1.RoleR\x06invite\x12.\n" +
@@ -2178,10 +2258,12 @@ const file_actors_conversation_conversation_proto_rawDesc = "" +
 	"\aINVITED\x10\x01\x12\b\n" +
 	"\x04OPEN\x10\x02\x12\x0e\n" +
 	"\n" +
-	"BY_REQUEST\x10\x03B\xe9\x01\xa0\xb6\x18\x01\xaa\xb6\x18N\n" +
+	"BY_REQUEST\x10\x03B\x8b\x04\xa0\xb6\x18\x01\xaa\xb6\x18N\n" +
 	"\x0ehidden through\x1a\"история очищена до\"\x18聊天记录已清空至\xaa\xb6\x184\n" +
 	"\fchat deleted\x1a\x13чат удалён\"\x0f聊天已删除\xaa\xb6\x18G\n" +
-	"\flast sent at\x1a#последняя отправка\"\x12上次发送时间Z\x0ekith/actors/pbb\x06proto3"
+	"\flast sent at\x1a#последняя отправка\"\x12上次发送时间\xaa\xb6\x18B\n" +
+	"\vmax members\x1a%максимум участников\"\f成员上限\xaa\xb6\x18\xd7\x01\n" +
+	"0to keep an app’s details about a group or room\x1aeчтобы хранить сведения приложения о группе или комнате\"<用于保存应用为群组或聊天室设置的详细信息Z\x0ekith/actors/pbb\x06proto3"
 
 var (
 	file_actors_conversation_conversation_proto_rawDescOnce sync.Once
@@ -2196,7 +2278,7 @@ func file_actors_conversation_conversation_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_conversation_conversation_proto_enumTypes = make([]protoimpl.EnumInfo, 7)
-var file_actors_conversation_conversation_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
+var file_actors_conversation_conversation_proto_msgTypes = make([]protoimpl.MessageInfo, 20)
 var file_actors_conversation_conversation_proto_goTypes = []any{
 	(Role)(0),                    // 0: kith.v1.Role
 	(Side)(0),                    // 1: kith.v1.Side
@@ -2218,12 +2300,13 @@ var file_actors_conversation_conversation_proto_goTypes = []any{
 	(*Admin)(nil),                // 17: kith.v1.Admin
 	(*MemberNumber)(nil),         // 18: kith.v1.MemberNumber
 	(*Conversation)(nil),         // 19: kith.v1.Conversation
-	(*Permissions)(nil),          // 20: kith.v1.Permissions
-	(*HiddenMessage)(nil),        // 21: kith.v1.HiddenMessage
-	(*HiddenCount)(nil),          // 22: kith.v1.HiddenCount
-	(*MessageBitmap)(nil),        // 23: kith.v1.MessageBitmap
-	(*ExpiryWatermark)(nil),      // 24: kith.v1.ExpiryWatermark
-	(*RecentlyHidden)(nil),       // 25: kith.v1.RecentlyHidden
+	(*ChatDetails)(nil),          // 20: kith.v1.ChatDetails
+	(*Permissions)(nil),          // 21: kith.v1.Permissions
+	(*HiddenMessage)(nil),        // 22: kith.v1.HiddenMessage
+	(*HiddenCount)(nil),          // 23: kith.v1.HiddenCount
+	(*MessageBitmap)(nil),        // 24: kith.v1.MessageBitmap
+	(*ExpiryWatermark)(nil),      // 25: kith.v1.ExpiryWatermark
+	(*RecentlyHidden)(nil),       // 26: kith.v1.RecentlyHidden
 }
 var file_actors_conversation_conversation_proto_depIdxs = []int32{
 	3,  // 0: kith.v1.CustomRole.allows:type_name -> kith.v1.Right.Kind
@@ -2236,7 +2319,7 @@ var file_actors_conversation_conversation_proto_depIdxs = []int32{
 	9,  // 7: kith.v1.Member.restriction:type_name -> kith.v1.Restriction
 	4,  // 8: kith.v1.Member.how:type_name -> kith.v1.Admission.How
 	5,  // 9: kith.v1.Conversation.type:type_name -> kith.v1.Conversation.Type
-	20, // 10: kith.v1.Conversation.permissions:type_name -> kith.v1.Permissions
+	21, // 10: kith.v1.Conversation.permissions:type_name -> kith.v1.Permissions
 	2,  // 11: kith.v1.Conversation.join_rule:type_name -> kith.v1.JoinRule
 	8,  // 12: kith.v1.Conversation.roles:type_name -> kith.v1.CustomRole
 	6,  // 13: kith.v1.Conversation.visibility:type_name -> kith.v1.Conversation.Visibility
@@ -2258,13 +2341,14 @@ func file_actors_conversation_conversation_proto_init() {
 		return
 	}
 	file_actors_pb_options_proto_init()
+	file_actors_conversation_conversation_proto_msgTypes[13].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_conversation_conversation_proto_rawDesc), len(file_actors_conversation_conversation_proto_rawDesc)),
 			NumEnums:      7,
-			NumMessages:   19,
+			NumMessages:   20,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

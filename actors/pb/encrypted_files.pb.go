@@ -910,10 +910,11 @@ const file_actors_feature_files_encrypted_files_proto_rawDesc = "" +
 	"\x03key\x18\b \x01(\fB\x03\x80\x01\x01R\x03key\x12\x16\n" +
 	"\x06object\x18\t \x01(\tR\x06object\x12'\n" +
 	"\x0freserved_object\x18\n" +
-	" \x01(\tR\x0ereservedObject:C\x9a\xb5\x18?\b\xd8\x06\x1a-to deliver the attachments of encrypted chats0\x03@\x01J\x01\bR\x02idX\x012\xe3\a\n" +
+	" \x01(\tR\x0ereservedObject:C\x9a\xb5\x18?\b\xd8\x06\x1a-to deliver the attachments of encrypted chats0\x03@\x01J\x01\bR\x02idX\x012\xe5\a\n" +
 	"\x0eEncryptedFiles\x12Z\n" +
-	"\x05Begin\x12\".kith.v1.BeginEncryptedFileRequest\x1a#.kith.v1.BeginEncryptedFileResponse\"\b\x8a\xb5\x18\x04@\x01`\x01\x12]\n" +
-	"\x06Delete\x12#.kith.v1.DeleteEncryptedFileRequest\x1a$.kith.v1.DeleteEncryptedFileResponse\"\b\x8a\xb5\x18\x04@\x01`\x01\x12f\n" +
+	"\x05Begin\x12\".kith.v1.BeginEncryptedFileRequest\x1a#.kith.v1.BeginEncryptedFileResponse\"\b\x8a\xb5\x18\x04@\x01`\x01\x12_\n" +
+	"\x06Delete\x12#.kith.v1.DeleteEncryptedFileRequest\x1a$.kith.v1.DeleteEncryptedFileResponse\"\n" +
+	"\x8a\xb5\x18\x060\x01@\x01`\x01\x12f\n" +
 	"\x06Create\x12#.kith.v1.CreateEncryptedFileRequest\x1a$.kith.v1.CreateEncryptedFileResponse\"\x11\x8a\xb5\x18\r\b\x04\x12\x05shard(\x01@\x01\x12X\n" +
 	"\x06Upload\x12\x1f.kith.v1.EncryptedUploadRequest\x1a\x17.kith.v1.UploadResponse\"\x14\x8a\xb5\x18\r\b\x04\x12\x05shard(\x01@\x01\x90\x02\x01\x12c\n" +
 	"\bProgress\x12%.kith.v1.EncryptedFileProgressRequest\x1a\x1d.kith.v1.FileProgressResponse\"\x11\x8a\xb5\x18\r\b\x04\x12\x05shard(\x01@\x01\x12]\n" +

@@ -70,7 +70,7 @@ func (x FileMetadata_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use FileMetadata_Kind.Descriptor instead.
 func (FileMetadata_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{73, 0}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{74, 0}
 }
 
 type OwnFile_State int32
@@ -122,7 +122,7 @@ func (x OwnFile_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use OwnFile_State.Descriptor instead.
 func (OwnFile_State) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{74, 0}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{75, 0}
 }
 
 type BeginFileRequest struct {
@@ -1664,6 +1664,58 @@ func (x *DescribeFilesRequest) GetRefs() []string {
 	return nil
 }
 
+type DescribeAppFilesRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	Refs          []string               `protobuf:"bytes,2,rep,name=refs,proto3" json:"refs,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DescribeAppFilesRequest) Reset() {
+	*x = DescribeAppFilesRequest{}
+	mi := &file_actors_feature_files_files_proto_msgTypes[29]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DescribeAppFilesRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DescribeAppFilesRequest) ProtoMessage() {}
+
+func (x *DescribeAppFilesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_files_files_proto_msgTypes[29]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DescribeAppFilesRequest.ProtoReflect.Descriptor instead.
+func (*DescribeAppFilesRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{29}
+}
+
+func (x *DescribeAppFilesRequest) GetUserId() string {
+	if x != nil {
+		return x.UserId
+	}
+	return ""
+}
+
+func (x *DescribeAppFilesRequest) GetRefs() []string {
+	if x != nil {
+		return x.Refs
+	}
+	return nil
+}
+
 type DescribeFilesResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Files         []*OwnFile             `protobuf:"bytes,1,rep,name=files,proto3" json:"files,omitempty"`
@@ -1673,7 +1725,7 @@ type DescribeFilesResponse struct {
 
 func (x *DescribeFilesResponse) Reset() {
 	*x = DescribeFilesResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[29]
+	mi := &file_actors_feature_files_files_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1685,7 +1737,7 @@ func (x *DescribeFilesResponse) String() string {
 func (*DescribeFilesResponse) ProtoMessage() {}
 
 func (x *DescribeFilesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[29]
+	mi := &file_actors_feature_files_files_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1698,7 +1750,7 @@ func (x *DescribeFilesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeFilesResponse.ProtoReflect.Descriptor instead.
 func (*DescribeFilesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *DescribeFilesResponse) GetFiles() []*OwnFile {
@@ -1719,7 +1771,7 @@ type UseFileRequest struct {
 
 func (x *UseFileRequest) Reset() {
 	*x = UseFileRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[30]
+	mi := &file_actors_feature_files_files_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1731,7 +1783,7 @@ func (x *UseFileRequest) String() string {
 func (*UseFileRequest) ProtoMessage() {}
 
 func (x *UseFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[30]
+	mi := &file_actors_feature_files_files_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1744,7 +1796,7 @@ func (x *UseFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UseFileRequest.ProtoReflect.Descriptor instead.
 func (*UseFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *UseFileRequest) GetId() uint64 {
@@ -1776,7 +1828,7 @@ type UseFileResponse struct {
 
 func (x *UseFileResponse) Reset() {
 	*x = UseFileResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[31]
+	mi := &file_actors_feature_files_files_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1788,7 +1840,7 @@ func (x *UseFileResponse) String() string {
 func (*UseFileResponse) ProtoMessage() {}
 
 func (x *UseFileResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[31]
+	mi := &file_actors_feature_files_files_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1801,7 +1853,7 @@ func (x *UseFileResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UseFileResponse.ProtoReflect.Descriptor instead.
 func (*UseFileResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{32}
 }
 
 type FileCopiedRequest struct {
@@ -1813,7 +1865,7 @@ type FileCopiedRequest struct {
 
 func (x *FileCopiedRequest) Reset() {
 	*x = FileCopiedRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[32]
+	mi := &file_actors_feature_files_files_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1825,7 +1877,7 @@ func (x *FileCopiedRequest) String() string {
 func (*FileCopiedRequest) ProtoMessage() {}
 
 func (x *FileCopiedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[32]
+	mi := &file_actors_feature_files_files_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1838,7 +1890,7 @@ func (x *FileCopiedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileCopiedRequest.ProtoReflect.Descriptor instead.
 func (*FileCopiedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *FileCopiedRequest) GetConversationId() uint64 {
@@ -1856,7 +1908,7 @@ type FileCopiedResponse struct {
 
 func (x *FileCopiedResponse) Reset() {
 	*x = FileCopiedResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[33]
+	mi := &file_actors_feature_files_files_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1868,7 +1920,7 @@ func (x *FileCopiedResponse) String() string {
 func (*FileCopiedResponse) ProtoMessage() {}
 
 func (x *FileCopiedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[33]
+	mi := &file_actors_feature_files_files_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1881,7 +1933,7 @@ func (x *FileCopiedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileCopiedResponse.ProtoReflect.Descriptor instead.
 func (*FileCopiedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{34}
 }
 
 type ExpireFileRequest struct {
@@ -1893,7 +1945,7 @@ type ExpireFileRequest struct {
 
 func (x *ExpireFileRequest) Reset() {
 	*x = ExpireFileRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[34]
+	mi := &file_actors_feature_files_files_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1905,7 +1957,7 @@ func (x *ExpireFileRequest) String() string {
 func (*ExpireFileRequest) ProtoMessage() {}
 
 func (x *ExpireFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[34]
+	mi := &file_actors_feature_files_files_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1918,7 +1970,7 @@ func (x *ExpireFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpireFileRequest.ProtoReflect.Descriptor instead.
 func (*ExpireFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ExpireFileRequest) GetId() uint64 {
@@ -1936,7 +1988,7 @@ type ExpireFileResponse struct {
 
 func (x *ExpireFileResponse) Reset() {
 	*x = ExpireFileResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[35]
+	mi := &file_actors_feature_files_files_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1948,7 +2000,7 @@ func (x *ExpireFileResponse) String() string {
 func (*ExpireFileResponse) ProtoMessage() {}
 
 func (x *ExpireFileResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[35]
+	mi := &file_actors_feature_files_files_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1961,7 +2013,7 @@ func (x *ExpireFileResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpireFileResponse.ProtoReflect.Descriptor instead.
 func (*ExpireFileResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{36}
 }
 
 type ReviewFilesRequest struct {
@@ -1973,7 +2025,7 @@ type ReviewFilesRequest struct {
 
 func (x *ReviewFilesRequest) Reset() {
 	*x = ReviewFilesRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[36]
+	mi := &file_actors_feature_files_files_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1985,7 +2037,7 @@ func (x *ReviewFilesRequest) String() string {
 func (*ReviewFilesRequest) ProtoMessage() {}
 
 func (x *ReviewFilesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[36]
+	mi := &file_actors_feature_files_files_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1998,7 +2050,7 @@ func (x *ReviewFilesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewFilesRequest.ProtoReflect.Descriptor instead.
 func (*ReviewFilesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ReviewFilesRequest) GetAfter() uint64 {
@@ -2016,7 +2068,7 @@ type ReviewFilesResponse struct {
 
 func (x *ReviewFilesResponse) Reset() {
 	*x = ReviewFilesResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[37]
+	mi := &file_actors_feature_files_files_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2028,7 +2080,7 @@ func (x *ReviewFilesResponse) String() string {
 func (*ReviewFilesResponse) ProtoMessage() {}
 
 func (x *ReviewFilesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[37]
+	mi := &file_actors_feature_files_files_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2041,7 +2093,7 @@ func (x *ReviewFilesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewFilesResponse.ProtoReflect.Descriptor instead.
 func (*ReviewFilesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{37}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{38}
 }
 
 type LocateFileRequest struct {
@@ -2053,7 +2105,7 @@ type LocateFileRequest struct {
 
 func (x *LocateFileRequest) Reset() {
 	*x = LocateFileRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[38]
+	mi := &file_actors_feature_files_files_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2065,7 +2117,7 @@ func (x *LocateFileRequest) String() string {
 func (*LocateFileRequest) ProtoMessage() {}
 
 func (x *LocateFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[38]
+	mi := &file_actors_feature_files_files_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2078,7 +2130,7 @@ func (x *LocateFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LocateFileRequest.ProtoReflect.Descriptor instead.
 func (*LocateFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{38}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *LocateFileRequest) GetFile() *FilePlace {
@@ -2100,7 +2152,7 @@ type LocateFileResponse struct {
 
 func (x *LocateFileResponse) Reset() {
 	*x = LocateFileResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[39]
+	mi := &file_actors_feature_files_files_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2112,7 +2164,7 @@ func (x *LocateFileResponse) String() string {
 func (*LocateFileResponse) ProtoMessage() {}
 
 func (x *LocateFileResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[39]
+	mi := &file_actors_feature_files_files_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2125,7 +2177,7 @@ func (x *LocateFileResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LocateFileResponse.ProtoReflect.Descriptor instead.
 func (*LocateFileResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{39}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *LocateFileResponse) GetObject() string {
@@ -2166,7 +2218,7 @@ type FindFileRequest struct {
 
 func (x *FindFileRequest) Reset() {
 	*x = FindFileRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[40]
+	mi := &file_actors_feature_files_files_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2178,7 +2230,7 @@ func (x *FindFileRequest) String() string {
 func (*FindFileRequest) ProtoMessage() {}
 
 func (x *FindFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[40]
+	mi := &file_actors_feature_files_files_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2191,7 +2243,7 @@ func (x *FindFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindFileRequest.ProtoReflect.Descriptor instead.
 func (*FindFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{40}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *FindFileRequest) GetOwner() uint64 {
@@ -2219,7 +2271,7 @@ type CheckAttachmentRequest struct {
 
 func (x *CheckAttachmentRequest) Reset() {
 	*x = CheckAttachmentRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[41]
+	mi := &file_actors_feature_files_files_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2231,7 +2283,7 @@ func (x *CheckAttachmentRequest) String() string {
 func (*CheckAttachmentRequest) ProtoMessage() {}
 
 func (x *CheckAttachmentRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[41]
+	mi := &file_actors_feature_files_files_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2244,7 +2296,7 @@ func (x *CheckAttachmentRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckAttachmentRequest.ProtoReflect.Descriptor instead.
 func (*CheckAttachmentRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{41}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *CheckAttachmentRequest) GetConversationId() uint64 {
@@ -2278,7 +2330,7 @@ type CheckAttachmentResponse struct {
 
 func (x *CheckAttachmentResponse) Reset() {
 	*x = CheckAttachmentResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[42]
+	mi := &file_actors_feature_files_files_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2290,7 +2342,7 @@ func (x *CheckAttachmentResponse) String() string {
 func (*CheckAttachmentResponse) ProtoMessage() {}
 
 func (x *CheckAttachmentResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[42]
+	mi := &file_actors_feature_files_files_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2303,7 +2355,7 @@ func (x *CheckAttachmentResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckAttachmentResponse.ProtoReflect.Descriptor instead.
 func (*CheckAttachmentResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{42}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *CheckAttachmentResponse) GetName() string {
@@ -2330,7 +2382,7 @@ type FindEvidenceFileRequest struct {
 
 func (x *FindEvidenceFileRequest) Reset() {
 	*x = FindEvidenceFileRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[43]
+	mi := &file_actors_feature_files_files_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2342,7 +2394,7 @@ func (x *FindEvidenceFileRequest) String() string {
 func (*FindEvidenceFileRequest) ProtoMessage() {}
 
 func (x *FindEvidenceFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[43]
+	mi := &file_actors_feature_files_files_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2355,7 +2407,7 @@ func (x *FindEvidenceFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindEvidenceFileRequest.ProtoReflect.Descriptor instead.
 func (*FindEvidenceFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{43}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *FindEvidenceFileRequest) GetCaseId() uint64 {
@@ -2382,7 +2434,7 @@ type ShareOwnFileRequest struct {
 
 func (x *ShareOwnFileRequest) Reset() {
 	*x = ShareOwnFileRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[44]
+	mi := &file_actors_feature_files_files_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2394,7 +2446,7 @@ func (x *ShareOwnFileRequest) String() string {
 func (*ShareOwnFileRequest) ProtoMessage() {}
 
 func (x *ShareOwnFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[44]
+	mi := &file_actors_feature_files_files_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2407,7 +2459,7 @@ func (x *ShareOwnFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareOwnFileRequest.ProtoReflect.Descriptor instead.
 func (*ShareOwnFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{44}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *ShareOwnFileRequest) GetCaseId() uint64 {
@@ -2434,7 +2486,7 @@ type ShareEvidenceFileRequest struct {
 
 func (x *ShareEvidenceFileRequest) Reset() {
 	*x = ShareEvidenceFileRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[45]
+	mi := &file_actors_feature_files_files_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2446,7 +2498,7 @@ func (x *ShareEvidenceFileRequest) String() string {
 func (*ShareEvidenceFileRequest) ProtoMessage() {}
 
 func (x *ShareEvidenceFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[45]
+	mi := &file_actors_feature_files_files_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2459,7 +2511,7 @@ func (x *ShareEvidenceFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareEvidenceFileRequest.ProtoReflect.Descriptor instead.
 func (*ShareEvidenceFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{45}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *ShareEvidenceFileRequest) GetCaseId() uint64 {
@@ -2488,7 +2540,7 @@ type ShareBlobRequest struct {
 
 func (x *ShareBlobRequest) Reset() {
 	*x = ShareBlobRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[46]
+	mi := &file_actors_feature_files_files_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2500,7 +2552,7 @@ func (x *ShareBlobRequest) String() string {
 func (*ShareBlobRequest) ProtoMessage() {}
 
 func (x *ShareBlobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[46]
+	mi := &file_actors_feature_files_files_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2513,7 +2565,7 @@ func (x *ShareBlobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareBlobRequest.ProtoReflect.Descriptor instead.
 func (*ShareBlobRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{46}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ShareBlobRequest) GetCaseId() uint64 {
@@ -2555,7 +2607,7 @@ type AttachEvidenceFileRequest struct {
 
 func (x *AttachEvidenceFileRequest) Reset() {
 	*x = AttachEvidenceFileRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[47]
+	mi := &file_actors_feature_files_files_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2567,7 +2619,7 @@ func (x *AttachEvidenceFileRequest) String() string {
 func (*AttachEvidenceFileRequest) ProtoMessage() {}
 
 func (x *AttachEvidenceFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[47]
+	mi := &file_actors_feature_files_files_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2580,7 +2632,7 @@ func (x *AttachEvidenceFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttachEvidenceFileRequest.ProtoReflect.Descriptor instead.
 func (*AttachEvidenceFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{47}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *AttachEvidenceFileRequest) GetRef() string {
@@ -2612,7 +2664,7 @@ type ShareFileResponse struct {
 
 func (x *ShareFileResponse) Reset() {
 	*x = ShareFileResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[48]
+	mi := &file_actors_feature_files_files_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2624,7 +2676,7 @@ func (x *ShareFileResponse) String() string {
 func (*ShareFileResponse) ProtoMessage() {}
 
 func (x *ShareFileResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[48]
+	mi := &file_actors_feature_files_files_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2637,7 +2689,7 @@ func (x *ShareFileResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareFileResponse.ProtoReflect.Descriptor instead.
 func (*ShareFileResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{48}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{49}
 }
 
 type ReserveFilesRequest struct {
@@ -2651,7 +2703,7 @@ type ReserveFilesRequest struct {
 
 func (x *ReserveFilesRequest) Reset() {
 	*x = ReserveFilesRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[49]
+	mi := &file_actors_feature_files_files_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2663,7 +2715,7 @@ func (x *ReserveFilesRequest) String() string {
 func (*ReserveFilesRequest) ProtoMessage() {}
 
 func (x *ReserveFilesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[49]
+	mi := &file_actors_feature_files_files_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2676,7 +2728,7 @@ func (x *ReserveFilesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReserveFilesRequest.ProtoReflect.Descriptor instead.
 func (*ReserveFilesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{49}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *ReserveFilesRequest) GetRefs() []string {
@@ -2708,7 +2760,7 @@ type ReserveFilesResponse struct {
 
 func (x *ReserveFilesResponse) Reset() {
 	*x = ReserveFilesResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[50]
+	mi := &file_actors_feature_files_files_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2720,7 +2772,7 @@ func (x *ReserveFilesResponse) String() string {
 func (*ReserveFilesResponse) ProtoMessage() {}
 
 func (x *ReserveFilesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[50]
+	mi := &file_actors_feature_files_files_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2733,7 +2785,7 @@ func (x *ReserveFilesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReserveFilesResponse.ProtoReflect.Descriptor instead.
 func (*ReserveFilesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{50}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{51}
 }
 
 type DetachPageRequest struct {
@@ -2746,7 +2798,7 @@ type DetachPageRequest struct {
 
 func (x *DetachPageRequest) Reset() {
 	*x = DetachPageRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[51]
+	mi := &file_actors_feature_files_files_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2758,7 +2810,7 @@ func (x *DetachPageRequest) String() string {
 func (*DetachPageRequest) ProtoMessage() {}
 
 func (x *DetachPageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[51]
+	mi := &file_actors_feature_files_files_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2771,7 +2823,7 @@ func (x *DetachPageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DetachPageRequest.ProtoReflect.Descriptor instead.
 func (*DetachPageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{51}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *DetachPageRequest) GetFrom() uint64 {
@@ -2796,7 +2848,7 @@ type DetachPageResponse struct {
 
 func (x *DetachPageResponse) Reset() {
 	*x = DetachPageResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[52]
+	mi := &file_actors_feature_files_files_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2808,7 +2860,7 @@ func (x *DetachPageResponse) String() string {
 func (*DetachPageResponse) ProtoMessage() {}
 
 func (x *DetachPageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[52]
+	mi := &file_actors_feature_files_files_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2821,7 +2873,7 @@ func (x *DetachPageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DetachPageResponse.ProtoReflect.Descriptor instead.
 func (*DetachPageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{52}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{53}
 }
 
 type ForgetFilesPageRequest struct {
@@ -2834,7 +2886,7 @@ type ForgetFilesPageRequest struct {
 
 func (x *ForgetFilesPageRequest) Reset() {
 	*x = ForgetFilesPageRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[53]
+	mi := &file_actors_feature_files_files_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2846,7 +2898,7 @@ func (x *ForgetFilesPageRequest) String() string {
 func (*ForgetFilesPageRequest) ProtoMessage() {}
 
 func (x *ForgetFilesPageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[53]
+	mi := &file_actors_feature_files_files_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2859,7 +2911,7 @@ func (x *ForgetFilesPageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetFilesPageRequest.ProtoReflect.Descriptor instead.
 func (*ForgetFilesPageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{53}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *ForgetFilesPageRequest) GetUser() uint64 {
@@ -2884,7 +2936,7 @@ type ForgetFilesPageResponse struct {
 
 func (x *ForgetFilesPageResponse) Reset() {
 	*x = ForgetFilesPageResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[54]
+	mi := &file_actors_feature_files_files_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2896,7 +2948,7 @@ func (x *ForgetFilesPageResponse) String() string {
 func (*ForgetFilesPageResponse) ProtoMessage() {}
 
 func (x *ForgetFilesPageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[54]
+	mi := &file_actors_feature_files_files_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2909,7 +2961,7 @@ func (x *ForgetFilesPageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetFilesPageResponse.ProtoReflect.Descriptor instead.
 func (*ForgetFilesPageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{54}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{55}
 }
 
 type CloseOnceRequest struct {
@@ -2921,7 +2973,7 @@ type CloseOnceRequest struct {
 
 func (x *CloseOnceRequest) Reset() {
 	*x = CloseOnceRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[55]
+	mi := &file_actors_feature_files_files_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2933,7 +2985,7 @@ func (x *CloseOnceRequest) String() string {
 func (*CloseOnceRequest) ProtoMessage() {}
 
 func (x *CloseOnceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[55]
+	mi := &file_actors_feature_files_files_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2946,7 +2998,7 @@ func (x *CloseOnceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloseOnceRequest.ProtoReflect.Descriptor instead.
 func (*CloseOnceRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{55}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *CloseOnceRequest) GetSeq() uint64 {
@@ -2964,7 +3016,7 @@ type CloseOnceResponse struct {
 
 func (x *CloseOnceResponse) Reset() {
 	*x = CloseOnceResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[56]
+	mi := &file_actors_feature_files_files_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2976,7 +3028,7 @@ func (x *CloseOnceResponse) String() string {
 func (*CloseOnceResponse) ProtoMessage() {}
 
 func (x *CloseOnceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[56]
+	mi := &file_actors_feature_files_files_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2989,7 +3041,7 @@ func (x *CloseOnceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloseOnceResponse.ProtoReflect.Descriptor instead.
 func (*CloseOnceResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{56}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{57}
 }
 
 type RetainBlobRequest struct {
@@ -3004,7 +3056,7 @@ type RetainBlobRequest struct {
 
 func (x *RetainBlobRequest) Reset() {
 	*x = RetainBlobRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[57]
+	mi := &file_actors_feature_files_files_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3016,7 +3068,7 @@ func (x *RetainBlobRequest) String() string {
 func (*RetainBlobRequest) ProtoMessage() {}
 
 func (x *RetainBlobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[57]
+	mi := &file_actors_feature_files_files_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3029,7 +3081,7 @@ func (x *RetainBlobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetainBlobRequest.ProtoReflect.Descriptor instead.
 func (*RetainBlobRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{57}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *RetainBlobRequest) GetContent() string {
@@ -3068,7 +3120,7 @@ type RetainBlobResponse struct {
 
 func (x *RetainBlobResponse) Reset() {
 	*x = RetainBlobResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[58]
+	mi := &file_actors_feature_files_files_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3080,7 +3132,7 @@ func (x *RetainBlobResponse) String() string {
 func (*RetainBlobResponse) ProtoMessage() {}
 
 func (x *RetainBlobResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[58]
+	mi := &file_actors_feature_files_files_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3093,7 +3145,7 @@ func (x *RetainBlobResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetainBlobResponse.ProtoReflect.Descriptor instead.
 func (*RetainBlobResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{58}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{59}
 }
 
 type ReleaseBlobRequest struct {
@@ -3106,7 +3158,7 @@ type ReleaseBlobRequest struct {
 
 func (x *ReleaseBlobRequest) Reset() {
 	*x = ReleaseBlobRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[59]
+	mi := &file_actors_feature_files_files_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3118,7 +3170,7 @@ func (x *ReleaseBlobRequest) String() string {
 func (*ReleaseBlobRequest) ProtoMessage() {}
 
 func (x *ReleaseBlobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[59]
+	mi := &file_actors_feature_files_files_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3131,7 +3183,7 @@ func (x *ReleaseBlobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseBlobRequest.ProtoReflect.Descriptor instead.
 func (*ReleaseBlobRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{59}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *ReleaseBlobRequest) GetContent() string {
@@ -3156,7 +3208,7 @@ type ReleaseBlobResponse struct {
 
 func (x *ReleaseBlobResponse) Reset() {
 	*x = ReleaseBlobResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[60]
+	mi := &file_actors_feature_files_files_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3168,7 +3220,7 @@ func (x *ReleaseBlobResponse) String() string {
 func (*ReleaseBlobResponse) ProtoMessage() {}
 
 func (x *ReleaseBlobResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[60]
+	mi := &file_actors_feature_files_files_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3181,7 +3233,7 @@ func (x *ReleaseBlobResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseBlobResponse.ProtoReflect.Descriptor instead.
 func (*ReleaseBlobResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{60}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{61}
 }
 
 type GetBlobRequest struct {
@@ -3194,7 +3246,7 @@ type GetBlobRequest struct {
 
 func (x *GetBlobRequest) Reset() {
 	*x = GetBlobRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[61]
+	mi := &file_actors_feature_files_files_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3206,7 +3258,7 @@ func (x *GetBlobRequest) String() string {
 func (*GetBlobRequest) ProtoMessage() {}
 
 func (x *GetBlobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[61]
+	mi := &file_actors_feature_files_files_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3219,7 +3271,7 @@ func (x *GetBlobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBlobRequest.ProtoReflect.Descriptor instead.
 func (*GetBlobRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{61}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *GetBlobRequest) GetShard() string {
@@ -3247,7 +3299,7 @@ type GetBlobResponse struct {
 
 func (x *GetBlobResponse) Reset() {
 	*x = GetBlobResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[62]
+	mi := &file_actors_feature_files_files_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3259,7 +3311,7 @@ func (x *GetBlobResponse) String() string {
 func (*GetBlobResponse) ProtoMessage() {}
 
 func (x *GetBlobResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[62]
+	mi := &file_actors_feature_files_files_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3272,7 +3324,7 @@ func (x *GetBlobResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBlobResponse.ProtoReflect.Descriptor instead.
 func (*GetBlobResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{62}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *GetBlobResponse) GetObject() string {
@@ -3307,7 +3359,7 @@ type ObjectReplacement struct {
 
 func (x *ObjectReplacement) Reset() {
 	*x = ObjectReplacement{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[63]
+	mi := &file_actors_feature_files_files_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3319,7 +3371,7 @@ func (x *ObjectReplacement) String() string {
 func (*ObjectReplacement) ProtoMessage() {}
 
 func (x *ObjectReplacement) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[63]
+	mi := &file_actors_feature_files_files_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3332,7 +3384,7 @@ func (x *ObjectReplacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectReplacement.ProtoReflect.Descriptor instead.
 func (*ObjectReplacement) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{63}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *ObjectReplacement) GetOldObject() string {
@@ -3367,7 +3419,7 @@ type ReplaceObjectRequest struct {
 
 func (x *ReplaceObjectRequest) Reset() {
 	*x = ReplaceObjectRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[64]
+	mi := &file_actors_feature_files_files_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3379,7 +3431,7 @@ func (x *ReplaceObjectRequest) String() string {
 func (*ReplaceObjectRequest) ProtoMessage() {}
 
 func (x *ReplaceObjectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[64]
+	mi := &file_actors_feature_files_files_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3392,7 +3444,7 @@ func (x *ReplaceObjectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceObjectRequest.ProtoReflect.Descriptor instead.
 func (*ReplaceObjectRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{64}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *ReplaceObjectRequest) GetShard() string {
@@ -3429,7 +3481,7 @@ type ReplacePartObjectRequest struct {
 
 func (x *ReplacePartObjectRequest) Reset() {
 	*x = ReplacePartObjectRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[65]
+	mi := &file_actors_feature_files_files_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3441,7 +3493,7 @@ func (x *ReplacePartObjectRequest) String() string {
 func (*ReplacePartObjectRequest) ProtoMessage() {}
 
 func (x *ReplacePartObjectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[65]
+	mi := &file_actors_feature_files_files_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3454,7 +3506,7 @@ func (x *ReplacePartObjectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplacePartObjectRequest.ProtoReflect.Descriptor instead.
 func (*ReplacePartObjectRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{65}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *ReplacePartObjectRequest) GetCaseId() uint64 {
@@ -3501,7 +3553,7 @@ type ReplaceObjectResponse struct {
 
 func (x *ReplaceObjectResponse) Reset() {
 	*x = ReplaceObjectResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[66]
+	mi := &file_actors_feature_files_files_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3513,7 +3565,7 @@ func (x *ReplaceObjectResponse) String() string {
 func (*ReplaceObjectResponse) ProtoMessage() {}
 
 func (x *ReplaceObjectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[66]
+	mi := &file_actors_feature_files_files_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3526,7 +3578,7 @@ func (x *ReplaceObjectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceObjectResponse.ProtoReflect.Descriptor instead.
 func (*ReplaceObjectResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{66}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *ReplaceObjectResponse) GetAccepted() bool {
@@ -3545,7 +3597,7 @@ type DiscardedRequest struct {
 
 func (x *DiscardedRequest) Reset() {
 	*x = DiscardedRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[67]
+	mi := &file_actors_feature_files_files_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3557,7 +3609,7 @@ func (x *DiscardedRequest) String() string {
 func (*DiscardedRequest) ProtoMessage() {}
 
 func (x *DiscardedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[67]
+	mi := &file_actors_feature_files_files_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3570,7 +3622,7 @@ func (x *DiscardedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscardedRequest.ProtoReflect.Descriptor instead.
 func (*DiscardedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{67}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *DiscardedRequest) GetSeq() uint64 {
@@ -3589,7 +3641,7 @@ type DiscardedResponse struct {
 
 func (x *DiscardedResponse) Reset() {
 	*x = DiscardedResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[68]
+	mi := &file_actors_feature_files_files_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3601,7 +3653,7 @@ func (x *DiscardedResponse) String() string {
 func (*DiscardedResponse) ProtoMessage() {}
 
 func (x *DiscardedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[68]
+	mi := &file_actors_feature_files_files_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3614,7 +3666,7 @@ func (x *DiscardedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscardedResponse.ProtoReflect.Descriptor instead.
 func (*DiscardedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{68}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *DiscardedResponse) GetObject() string {
@@ -3633,7 +3685,7 @@ type ObjectDeletedRequest struct {
 
 func (x *ObjectDeletedRequest) Reset() {
 	*x = ObjectDeletedRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[69]
+	mi := &file_actors_feature_files_files_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3645,7 +3697,7 @@ func (x *ObjectDeletedRequest) String() string {
 func (*ObjectDeletedRequest) ProtoMessage() {}
 
 func (x *ObjectDeletedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[69]
+	mi := &file_actors_feature_files_files_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3658,7 +3710,7 @@ func (x *ObjectDeletedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectDeletedRequest.ProtoReflect.Descriptor instead.
 func (*ObjectDeletedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{69}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *ObjectDeletedRequest) GetSeq() uint64 {
@@ -3676,7 +3728,7 @@ type ObjectDeletedResponse struct {
 
 func (x *ObjectDeletedResponse) Reset() {
 	*x = ObjectDeletedResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[70]
+	mi := &file_actors_feature_files_files_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3688,7 +3740,7 @@ func (x *ObjectDeletedResponse) String() string {
 func (*ObjectDeletedResponse) ProtoMessage() {}
 
 func (x *ObjectDeletedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[70]
+	mi := &file_actors_feature_files_files_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3701,7 +3753,7 @@ func (x *ObjectDeletedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectDeletedResponse.ProtoReflect.Descriptor instead.
 func (*ObjectDeletedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{70}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{71}
 }
 
 // FileQuarantined is sent to the uploader's devices when a file is held for scanning, and again on each
@@ -3715,7 +3767,7 @@ type FileQuarantined struct {
 
 func (x *FileQuarantined) Reset() {
 	*x = FileQuarantined{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[71]
+	mi := &file_actors_feature_files_files_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3727,7 +3779,7 @@ func (x *FileQuarantined) String() string {
 func (*FileQuarantined) ProtoMessage() {}
 
 func (x *FileQuarantined) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[71]
+	mi := &file_actors_feature_files_files_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3740,7 +3792,7 @@ func (x *FileQuarantined) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileQuarantined.ProtoReflect.Descriptor instead.
 func (*FileQuarantined) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{71}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *FileQuarantined) GetRef() string {
@@ -3760,7 +3812,7 @@ type ObjectDiscarded struct {
 
 func (x *ObjectDiscarded) Reset() {
 	*x = ObjectDiscarded{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[72]
+	mi := &file_actors_feature_files_files_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3772,7 +3824,7 @@ func (x *ObjectDiscarded) String() string {
 func (*ObjectDiscarded) ProtoMessage() {}
 
 func (x *ObjectDiscarded) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[72]
+	mi := &file_actors_feature_files_files_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3785,7 +3837,7 @@ func (x *ObjectDiscarded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectDiscarded.ProtoReflect.Descriptor instead.
 func (*ObjectDiscarded) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{72}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *ObjectDiscarded) GetObject() string {
@@ -3815,7 +3867,7 @@ type FileMetadata struct {
 
 func (x *FileMetadata) Reset() {
 	*x = FileMetadata{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[73]
+	mi := &file_actors_feature_files_files_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3827,7 +3879,7 @@ func (x *FileMetadata) String() string {
 func (*FileMetadata) ProtoMessage() {}
 
 func (x *FileMetadata) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[73]
+	mi := &file_actors_feature_files_files_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3840,7 +3892,7 @@ func (x *FileMetadata) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileMetadata.ProtoReflect.Descriptor instead.
 func (*FileMetadata) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{73}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *FileMetadata) GetKind() FileMetadata_Kind {
@@ -3940,7 +3992,7 @@ type OwnFile struct {
 
 func (x *OwnFile) Reset() {
 	*x = OwnFile{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[74]
+	mi := &file_actors_feature_files_files_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3952,7 +4004,7 @@ func (x *OwnFile) String() string {
 func (*OwnFile) ProtoMessage() {}
 
 func (x *OwnFile) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[74]
+	mi := &file_actors_feature_files_files_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3965,7 +4017,7 @@ func (x *OwnFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnFile.ProtoReflect.Descriptor instead.
 func (*OwnFile) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{74}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *OwnFile) GetState() OwnFile_State {
@@ -4085,7 +4137,7 @@ type FileSpace struct {
 
 func (x *FileSpace) Reset() {
 	*x = FileSpace{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[75]
+	mi := &file_actors_feature_files_files_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4097,7 +4149,7 @@ func (x *FileSpace) String() string {
 func (*FileSpace) ProtoMessage() {}
 
 func (x *FileSpace) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[75]
+	mi := &file_actors_feature_files_files_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4110,7 +4162,7 @@ func (x *FileSpace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileSpace.ProtoReflect.Descriptor instead.
 func (*FileSpace) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{75}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *FileSpace) GetBytes() uint64 {
@@ -4148,7 +4200,7 @@ type MessageFiles struct {
 
 func (x *MessageFiles) Reset() {
 	*x = MessageFiles{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[76]
+	mi := &file_actors_feature_files_files_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4160,7 +4212,7 @@ func (x *MessageFiles) String() string {
 func (*MessageFiles) ProtoMessage() {}
 
 func (x *MessageFiles) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[76]
+	mi := &file_actors_feature_files_files_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4173,7 +4225,7 @@ func (x *MessageFiles) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageFiles.ProtoReflect.Descriptor instead.
 func (*MessageFiles) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{76}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *MessageFiles) GetRefs() []string {
@@ -4215,7 +4267,7 @@ type OpenedOnce struct {
 
 func (x *OpenedOnce) Reset() {
 	*x = OpenedOnce{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[77]
+	mi := &file_actors_feature_files_files_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4227,7 +4279,7 @@ func (x *OpenedOnce) String() string {
 func (*OpenedOnce) ProtoMessage() {}
 
 func (x *OpenedOnce) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[77]
+	mi := &file_actors_feature_files_files_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4240,7 +4292,7 @@ func (x *OpenedOnce) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenedOnce.ProtoReflect.Descriptor instead.
 func (*OpenedOnce) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{77}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *OpenedOnce) GetAt() int64 {
@@ -4266,7 +4318,7 @@ type FileSender struct {
 
 func (x *FileSender) Reset() {
 	*x = FileSender{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[78]
+	mi := &file_actors_feature_files_files_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4278,7 +4330,7 @@ func (x *FileSender) String() string {
 func (*FileSender) ProtoMessage() {}
 
 func (x *FileSender) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[78]
+	mi := &file_actors_feature_files_files_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4291,7 +4343,7 @@ func (x *FileSender) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileSender.ProtoReflect.Descriptor instead.
 func (*FileSender) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{78}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{79}
 }
 
 // An EvidenceFile is a case's reference to the blob of a reported file.
@@ -4306,7 +4358,7 @@ type EvidenceFile struct {
 
 func (x *EvidenceFile) Reset() {
 	*x = EvidenceFile{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[79]
+	mi := &file_actors_feature_files_files_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4318,7 +4370,7 @@ func (x *EvidenceFile) String() string {
 func (*EvidenceFile) ProtoMessage() {}
 
 func (x *EvidenceFile) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[79]
+	mi := &file_actors_feature_files_files_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4331,7 +4383,7 @@ func (x *EvidenceFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EvidenceFile.ProtoReflect.Descriptor instead.
 func (*EvidenceFile) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{79}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *EvidenceFile) GetEntries() uint32 {
@@ -4370,7 +4422,7 @@ type IndexedBlob struct {
 
 func (x *IndexedBlob) Reset() {
 	*x = IndexedBlob{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[80]
+	mi := &file_actors_feature_files_files_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4382,7 +4434,7 @@ func (x *IndexedBlob) String() string {
 func (*IndexedBlob) ProtoMessage() {}
 
 func (x *IndexedBlob) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[80]
+	mi := &file_actors_feature_files_files_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4395,7 +4447,7 @@ func (x *IndexedBlob) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IndexedBlob.ProtoReflect.Descriptor instead.
 func (*IndexedBlob) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{80}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *IndexedBlob) GetObject() string {
@@ -4444,7 +4496,7 @@ type DiscardedObject struct {
 
 func (x *DiscardedObject) Reset() {
 	*x = DiscardedObject{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[81]
+	mi := &file_actors_feature_files_files_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4456,7 +4508,7 @@ func (x *DiscardedObject) String() string {
 func (*DiscardedObject) ProtoMessage() {}
 
 func (x *DiscardedObject) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[81]
+	mi := &file_actors_feature_files_files_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4469,7 +4521,7 @@ func (x *DiscardedObject) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscardedObject.ProtoReflect.Descriptor instead.
 func (*DiscardedObject) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{81}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *DiscardedObject) GetObject() string {
@@ -4490,7 +4542,7 @@ type BlobIndexSize struct {
 
 func (x *BlobIndexSize) Reset() {
 	*x = BlobIndexSize{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[82]
+	mi := &file_actors_feature_files_files_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4502,7 +4554,7 @@ func (x *BlobIndexSize) String() string {
 func (*BlobIndexSize) ProtoMessage() {}
 
 func (x *BlobIndexSize) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[82]
+	mi := &file_actors_feature_files_files_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4515,7 +4567,7 @@ func (x *BlobIndexSize) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobIndexSize.ProtoReflect.Descriptor instead.
 func (*BlobIndexSize) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{82}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *BlobIndexSize) GetBytes() uint64 {
@@ -4630,7 +4682,10 @@ const file_actors_feature_files_files_proto_rawDesc = "" +
 	"\x03ref\x18\x01 \x01(\tR\x03ref\"\x14\n" +
 	"\x12RescanFileResponse\"*\n" +
 	"\x14DescribeFilesRequest\x12\x12\n" +
-	"\x04refs\x18\x01 \x03(\tR\x04refs\"?\n" +
+	"\x04refs\x18\x01 \x03(\tR\x04refs\"F\n" +
+	"\x17DescribeAppFilesRequest\x12\x17\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x12\n" +
+	"\x04refs\x18\x02 \x03(\tR\x04refs\"?\n" +
 	"\x15DescribeFilesResponse\x12&\n" +
 	"\x05files\x18\x01 \x03(\v2\x10.kith.v1.OwnFileR\x05files\"L\n" +
 	"\x0eUseFileRequest\x12\x0e\n" +
@@ -4815,7 +4870,7 @@ const file_actors_feature_files_files_proto_rawDesc = "" +
 	"\rBlobIndexSize\x12\x14\n" +
 	"\x05bytes\x18\x01 \x01(\x04R\x05bytes\x12\x1d\n" +
 	"\n" +
-	"file_bytes\x18\x02 \x01(\x04R\tfileBytes:4\x9a\xb5\x180\b\xa6\x02\x1a%to enforce a tenant’s storage limit0\x03@\x01X\x012\x91\x19\n" +
+	"file_bytes\x18\x02 \x01(\x04R\tfileBytes:4\x9a\xb5\x180\b\xa6\x02\x1a%to enforce a tenant’s storage limit0\x03@\x01X\x012\xfd\x19\n" +
 	"\x05Files\x12H\n" +
 	"\x05Begin\x12\x19.kith.v1.BeginFileRequest\x1a\x1a.kith.v1.BeginFileResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12J\n" +
 	"\x04List\x12\x19.kith.v1.ListFilesRequest\x1a\x1a.kith.v1.ListFilesResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12M\n" +
@@ -4834,7 +4889,8 @@ const file_actors_feature_files_files_proto_rawDesc = "" +
 	"\n" +
 	"RecordScan\x12\x1a.kith.v1.RecordScanRequest\x1a\x1b.kith.v1.RecordScanResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12O\n" +
 	"\x06Rescan\x12\x1a.kith.v1.RescanFileRequest\x1a\x1b.kith.v1.RescanFileResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12X\n" +
-	"\bDescribe\x12\x1d.kith.v1.DescribeFilesRequest\x1a\x1e.kith.v1.DescribeFilesResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12F\n" +
+	"\bDescribe\x12\x1d.kith.v1.DescribeFilesRequest\x1a\x1e.kith.v1.DescribeFilesResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12j\n" +
+	"\x0eDescribeForApp\x12 .kith.v1.DescribeAppFilesRequest\x1a\x1e.kith.v1.DescribeFilesResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12F\n" +
 	"\x03Use\x12\x17.kith.v1.UseFileRequest\x1a\x18.kith.v1.UseFileResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12O\n" +
 	"\x06Copied\x12\x1a.kith.v1.FileCopiedRequest\x1a\x1b.kith.v1.FileCopiedResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12O\n" +
 	"\x06Expire\x12\x1a.kith.v1.ExpireFileRequest\x1a\x1b.kith.v1.ExpireFileResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12Q\n" +
@@ -4876,7 +4932,7 @@ func file_actors_feature_files_files_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_feature_files_files_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_actors_feature_files_files_proto_msgTypes = make([]protoimpl.MessageInfo, 83)
+var file_actors_feature_files_files_proto_msgTypes = make([]protoimpl.MessageInfo, 84)
 var file_actors_feature_files_files_proto_goTypes = []any{
 	(FileMetadata_Kind)(0),            // 0: kith.v1.FileMetadata.Kind
 	(OwnFile_State)(0),                // 1: kith.v1.OwnFile.State
@@ -4909,82 +4965,83 @@ var file_actors_feature_files_files_proto_goTypes = []any{
 	(*RescanFileRequest)(nil),         // 28: kith.v1.RescanFileRequest
 	(*RescanFileResponse)(nil),        // 29: kith.v1.RescanFileResponse
 	(*DescribeFilesRequest)(nil),      // 30: kith.v1.DescribeFilesRequest
-	(*DescribeFilesResponse)(nil),     // 31: kith.v1.DescribeFilesResponse
-	(*UseFileRequest)(nil),            // 32: kith.v1.UseFileRequest
-	(*UseFileResponse)(nil),           // 33: kith.v1.UseFileResponse
-	(*FileCopiedRequest)(nil),         // 34: kith.v1.FileCopiedRequest
-	(*FileCopiedResponse)(nil),        // 35: kith.v1.FileCopiedResponse
-	(*ExpireFileRequest)(nil),         // 36: kith.v1.ExpireFileRequest
-	(*ExpireFileResponse)(nil),        // 37: kith.v1.ExpireFileResponse
-	(*ReviewFilesRequest)(nil),        // 38: kith.v1.ReviewFilesRequest
-	(*ReviewFilesResponse)(nil),       // 39: kith.v1.ReviewFilesResponse
-	(*LocateFileRequest)(nil),         // 40: kith.v1.LocateFileRequest
-	(*LocateFileResponse)(nil),        // 41: kith.v1.LocateFileResponse
-	(*FindFileRequest)(nil),           // 42: kith.v1.FindFileRequest
-	(*CheckAttachmentRequest)(nil),    // 43: kith.v1.CheckAttachmentRequest
-	(*CheckAttachmentResponse)(nil),   // 44: kith.v1.CheckAttachmentResponse
-	(*FindEvidenceFileRequest)(nil),   // 45: kith.v1.FindEvidenceFileRequest
-	(*ShareOwnFileRequest)(nil),       // 46: kith.v1.ShareOwnFileRequest
-	(*ShareEvidenceFileRequest)(nil),  // 47: kith.v1.ShareEvidenceFileRequest
-	(*ShareBlobRequest)(nil),          // 48: kith.v1.ShareBlobRequest
-	(*AttachEvidenceFileRequest)(nil), // 49: kith.v1.AttachEvidenceFileRequest
-	(*ShareFileResponse)(nil),         // 50: kith.v1.ShareFileResponse
-	(*ReserveFilesRequest)(nil),       // 51: kith.v1.ReserveFilesRequest
-	(*ReserveFilesResponse)(nil),      // 52: kith.v1.ReserveFilesResponse
-	(*DetachPageRequest)(nil),         // 53: kith.v1.DetachPageRequest
-	(*DetachPageResponse)(nil),        // 54: kith.v1.DetachPageResponse
-	(*ForgetFilesPageRequest)(nil),    // 55: kith.v1.ForgetFilesPageRequest
-	(*ForgetFilesPageResponse)(nil),   // 56: kith.v1.ForgetFilesPageResponse
-	(*CloseOnceRequest)(nil),          // 57: kith.v1.CloseOnceRequest
-	(*CloseOnceResponse)(nil),         // 58: kith.v1.CloseOnceResponse
-	(*RetainBlobRequest)(nil),         // 59: kith.v1.RetainBlobRequest
-	(*RetainBlobResponse)(nil),        // 60: kith.v1.RetainBlobResponse
-	(*ReleaseBlobRequest)(nil),        // 61: kith.v1.ReleaseBlobRequest
-	(*ReleaseBlobResponse)(nil),       // 62: kith.v1.ReleaseBlobResponse
-	(*GetBlobRequest)(nil),            // 63: kith.v1.GetBlobRequest
-	(*GetBlobResponse)(nil),           // 64: kith.v1.GetBlobResponse
-	(*ObjectReplacement)(nil),         // 65: kith.v1.ObjectReplacement
-	(*ReplaceObjectRequest)(nil),      // 66: kith.v1.ReplaceObjectRequest
-	(*ReplacePartObjectRequest)(nil),  // 67: kith.v1.ReplacePartObjectRequest
-	(*ReplaceObjectResponse)(nil),     // 68: kith.v1.ReplaceObjectResponse
-	(*DiscardedRequest)(nil),          // 69: kith.v1.DiscardedRequest
-	(*DiscardedResponse)(nil),         // 70: kith.v1.DiscardedResponse
-	(*ObjectDeletedRequest)(nil),      // 71: kith.v1.ObjectDeletedRequest
-	(*ObjectDeletedResponse)(nil),     // 72: kith.v1.ObjectDeletedResponse
-	(*FileQuarantined)(nil),           // 73: kith.v1.FileQuarantined
-	(*ObjectDiscarded)(nil),           // 74: kith.v1.ObjectDiscarded
-	(*FileMetadata)(nil),              // 75: kith.v1.FileMetadata
-	(*OwnFile)(nil),                   // 76: kith.v1.OwnFile
-	(*FileSpace)(nil),                 // 77: kith.v1.FileSpace
-	(*MessageFiles)(nil),              // 78: kith.v1.MessageFiles
-	(*OpenedOnce)(nil),                // 79: kith.v1.OpenedOnce
-	(*FileSender)(nil),                // 80: kith.v1.FileSender
-	(*EvidenceFile)(nil),              // 81: kith.v1.EvidenceFile
-	(*IndexedBlob)(nil),               // 82: kith.v1.IndexedBlob
-	(*DiscardedObject)(nil),           // 83: kith.v1.DiscardedObject
-	(*BlobIndexSize)(nil),             // 84: kith.v1.BlobIndexSize
-	(*Event)(nil),                     // 85: kith.v1.Event
+	(*DescribeAppFilesRequest)(nil),   // 31: kith.v1.DescribeAppFilesRequest
+	(*DescribeFilesResponse)(nil),     // 32: kith.v1.DescribeFilesResponse
+	(*UseFileRequest)(nil),            // 33: kith.v1.UseFileRequest
+	(*UseFileResponse)(nil),           // 34: kith.v1.UseFileResponse
+	(*FileCopiedRequest)(nil),         // 35: kith.v1.FileCopiedRequest
+	(*FileCopiedResponse)(nil),        // 36: kith.v1.FileCopiedResponse
+	(*ExpireFileRequest)(nil),         // 37: kith.v1.ExpireFileRequest
+	(*ExpireFileResponse)(nil),        // 38: kith.v1.ExpireFileResponse
+	(*ReviewFilesRequest)(nil),        // 39: kith.v1.ReviewFilesRequest
+	(*ReviewFilesResponse)(nil),       // 40: kith.v1.ReviewFilesResponse
+	(*LocateFileRequest)(nil),         // 41: kith.v1.LocateFileRequest
+	(*LocateFileResponse)(nil),        // 42: kith.v1.LocateFileResponse
+	(*FindFileRequest)(nil),           // 43: kith.v1.FindFileRequest
+	(*CheckAttachmentRequest)(nil),    // 44: kith.v1.CheckAttachmentRequest
+	(*CheckAttachmentResponse)(nil),   // 45: kith.v1.CheckAttachmentResponse
+	(*FindEvidenceFileRequest)(nil),   // 46: kith.v1.FindEvidenceFileRequest
+	(*ShareOwnFileRequest)(nil),       // 47: kith.v1.ShareOwnFileRequest
+	(*ShareEvidenceFileRequest)(nil),  // 48: kith.v1.ShareEvidenceFileRequest
+	(*ShareBlobRequest)(nil),          // 49: kith.v1.ShareBlobRequest
+	(*AttachEvidenceFileRequest)(nil), // 50: kith.v1.AttachEvidenceFileRequest
+	(*ShareFileResponse)(nil),         // 51: kith.v1.ShareFileResponse
+	(*ReserveFilesRequest)(nil),       // 52: kith.v1.ReserveFilesRequest
+	(*ReserveFilesResponse)(nil),      // 53: kith.v1.ReserveFilesResponse
+	(*DetachPageRequest)(nil),         // 54: kith.v1.DetachPageRequest
+	(*DetachPageResponse)(nil),        // 55: kith.v1.DetachPageResponse
+	(*ForgetFilesPageRequest)(nil),    // 56: kith.v1.ForgetFilesPageRequest
+	(*ForgetFilesPageResponse)(nil),   // 57: kith.v1.ForgetFilesPageResponse
+	(*CloseOnceRequest)(nil),          // 58: kith.v1.CloseOnceRequest
+	(*CloseOnceResponse)(nil),         // 59: kith.v1.CloseOnceResponse
+	(*RetainBlobRequest)(nil),         // 60: kith.v1.RetainBlobRequest
+	(*RetainBlobResponse)(nil),        // 61: kith.v1.RetainBlobResponse
+	(*ReleaseBlobRequest)(nil),        // 62: kith.v1.ReleaseBlobRequest
+	(*ReleaseBlobResponse)(nil),       // 63: kith.v1.ReleaseBlobResponse
+	(*GetBlobRequest)(nil),            // 64: kith.v1.GetBlobRequest
+	(*GetBlobResponse)(nil),           // 65: kith.v1.GetBlobResponse
+	(*ObjectReplacement)(nil),         // 66: kith.v1.ObjectReplacement
+	(*ReplaceObjectRequest)(nil),      // 67: kith.v1.ReplaceObjectRequest
+	(*ReplacePartObjectRequest)(nil),  // 68: kith.v1.ReplacePartObjectRequest
+	(*ReplaceObjectResponse)(nil),     // 69: kith.v1.ReplaceObjectResponse
+	(*DiscardedRequest)(nil),          // 70: kith.v1.DiscardedRequest
+	(*DiscardedResponse)(nil),         // 71: kith.v1.DiscardedResponse
+	(*ObjectDeletedRequest)(nil),      // 72: kith.v1.ObjectDeletedRequest
+	(*ObjectDeletedResponse)(nil),     // 73: kith.v1.ObjectDeletedResponse
+	(*FileQuarantined)(nil),           // 74: kith.v1.FileQuarantined
+	(*ObjectDiscarded)(nil),           // 75: kith.v1.ObjectDiscarded
+	(*FileMetadata)(nil),              // 76: kith.v1.FileMetadata
+	(*OwnFile)(nil),                   // 77: kith.v1.OwnFile
+	(*FileSpace)(nil),                 // 78: kith.v1.FileSpace
+	(*MessageFiles)(nil),              // 79: kith.v1.MessageFiles
+	(*OpenedOnce)(nil),                // 80: kith.v1.OpenedOnce
+	(*FileSender)(nil),                // 81: kith.v1.FileSender
+	(*EvidenceFile)(nil),              // 82: kith.v1.EvidenceFile
+	(*IndexedBlob)(nil),               // 83: kith.v1.IndexedBlob
+	(*DiscardedObject)(nil),           // 84: kith.v1.DiscardedObject
+	(*BlobIndexSize)(nil),             // 85: kith.v1.BlobIndexSize
+	(*Event)(nil),                     // 86: kith.v1.Event
 }
 var file_actors_feature_files_files_proto_depIdxs = []int32{
 	6,  // 0: kith.v1.ListFilesResponse.files:type_name -> kith.v1.FileItem
 	1,  // 1: kith.v1.FileItem.state:type_name -> kith.v1.OwnFile.State
 	0,  // 2: kith.v1.FileItem.kind:type_name -> kith.v1.FileMetadata.Kind
 	9,  // 3: kith.v1.LinkFileRequest.file:type_name -> kith.v1.FilePlace
-	85, // 4: kith.v1.SharedFilesResponse.events:type_name -> kith.v1.Event
-	76, // 5: kith.v1.UploadResponse.file:type_name -> kith.v1.OwnFile
-	75, // 6: kith.v1.FinishFileRequest.metadata:type_name -> kith.v1.FileMetadata
+	86, // 4: kith.v1.SharedFilesResponse.events:type_name -> kith.v1.Event
+	77, // 5: kith.v1.UploadResponse.file:type_name -> kith.v1.OwnFile
+	76, // 6: kith.v1.FinishFileRequest.metadata:type_name -> kith.v1.FileMetadata
 	6,  // 7: kith.v1.UnscannedResponse.file:type_name -> kith.v1.FileItem
-	76, // 8: kith.v1.DescribeFilesResponse.files:type_name -> kith.v1.OwnFile
+	77, // 8: kith.v1.DescribeFilesResponse.files:type_name -> kith.v1.OwnFile
 	9,  // 9: kith.v1.LocateFileRequest.file:type_name -> kith.v1.FilePlace
-	75, // 10: kith.v1.LocateFileResponse.metadata:type_name -> kith.v1.FileMetadata
-	75, // 11: kith.v1.ShareBlobRequest.metadata:type_name -> kith.v1.FileMetadata
-	75, // 12: kith.v1.AttachEvidenceFileRequest.metadata:type_name -> kith.v1.FileMetadata
-	65, // 13: kith.v1.ReplaceObjectRequest.replacement:type_name -> kith.v1.ObjectReplacement
-	65, // 14: kith.v1.ReplacePartObjectRequest.replacement:type_name -> kith.v1.ObjectReplacement
+	76, // 10: kith.v1.LocateFileResponse.metadata:type_name -> kith.v1.FileMetadata
+	76, // 11: kith.v1.ShareBlobRequest.metadata:type_name -> kith.v1.FileMetadata
+	76, // 12: kith.v1.AttachEvidenceFileRequest.metadata:type_name -> kith.v1.FileMetadata
+	66, // 13: kith.v1.ReplaceObjectRequest.replacement:type_name -> kith.v1.ObjectReplacement
+	66, // 14: kith.v1.ReplacePartObjectRequest.replacement:type_name -> kith.v1.ObjectReplacement
 	0,  // 15: kith.v1.FileMetadata.kind:type_name -> kith.v1.FileMetadata.Kind
 	1,  // 16: kith.v1.OwnFile.state:type_name -> kith.v1.OwnFile.State
-	75, // 17: kith.v1.OwnFile.metadata:type_name -> kith.v1.FileMetadata
-	75, // 18: kith.v1.EvidenceFile.metadata:type_name -> kith.v1.FileMetadata
+	76, // 17: kith.v1.OwnFile.metadata:type_name -> kith.v1.FileMetadata
+	76, // 18: kith.v1.EvidenceFile.metadata:type_name -> kith.v1.FileMetadata
 	2,  // 19: kith.v1.Files.Begin:input_type -> kith.v1.BeginFileRequest
 	4,  // 20: kith.v1.Files.List:input_type -> kith.v1.ListFilesRequest
 	7,  // 21: kith.v1.Files.Delete:input_type -> kith.v1.DeleteFileRequest
@@ -4999,68 +5056,70 @@ var file_actors_feature_files_files_proto_depIdxs = []int32{
 	26, // 30: kith.v1.Files.RecordScan:input_type -> kith.v1.RecordScanRequest
 	28, // 31: kith.v1.Files.Rescan:input_type -> kith.v1.RescanFileRequest
 	30, // 32: kith.v1.Files.Describe:input_type -> kith.v1.DescribeFilesRequest
-	32, // 33: kith.v1.Files.Use:input_type -> kith.v1.UseFileRequest
-	34, // 34: kith.v1.Files.Copied:input_type -> kith.v1.FileCopiedRequest
-	36, // 35: kith.v1.Files.Expire:input_type -> kith.v1.ExpireFileRequest
-	38, // 36: kith.v1.Files.Review:input_type -> kith.v1.ReviewFilesRequest
-	40, // 37: kith.v1.Files.Locate:input_type -> kith.v1.LocateFileRequest
-	42, // 38: kith.v1.Files.Find:input_type -> kith.v1.FindFileRequest
-	43, // 39: kith.v1.Files.CheckAttachment:input_type -> kith.v1.CheckAttachmentRequest
-	45, // 40: kith.v1.Files.FindEvidence:input_type -> kith.v1.FindEvidenceFileRequest
-	46, // 41: kith.v1.Files.ShareOwn:input_type -> kith.v1.ShareOwnFileRequest
-	47, // 42: kith.v1.Files.ShareEvidence:input_type -> kith.v1.ShareEvidenceFileRequest
-	48, // 43: kith.v1.Files.ShareBlob:input_type -> kith.v1.ShareBlobRequest
-	49, // 44: kith.v1.Files.AttachEvidence:input_type -> kith.v1.AttachEvidenceFileRequest
-	51, // 45: kith.v1.Files.Reserve:input_type -> kith.v1.ReserveFilesRequest
-	53, // 46: kith.v1.Files.DetachPage:input_type -> kith.v1.DetachPageRequest
-	55, // 47: kith.v1.Files.ForgetPage:input_type -> kith.v1.ForgetFilesPageRequest
-	57, // 48: kith.v1.Files.CloseOnce:input_type -> kith.v1.CloseOnceRequest
-	59, // 49: kith.v1.Files.RetainBlob:input_type -> kith.v1.RetainBlobRequest
-	61, // 50: kith.v1.Files.ReleaseBlob:input_type -> kith.v1.ReleaseBlobRequest
-	63, // 51: kith.v1.Files.GetBlob:input_type -> kith.v1.GetBlobRequest
-	66, // 52: kith.v1.Files.ReplaceObject:input_type -> kith.v1.ReplaceObjectRequest
-	67, // 53: kith.v1.Files.ReplacePartObject:input_type -> kith.v1.ReplacePartObjectRequest
-	69, // 54: kith.v1.Files.Discarded:input_type -> kith.v1.DiscardedRequest
-	71, // 55: kith.v1.Files.Deleted:input_type -> kith.v1.ObjectDeletedRequest
-	3,  // 56: kith.v1.Files.Begin:output_type -> kith.v1.BeginFileResponse
-	5,  // 57: kith.v1.Files.List:output_type -> kith.v1.ListFilesResponse
-	8,  // 58: kith.v1.Files.Delete:output_type -> kith.v1.DeleteFileResponse
-	11, // 59: kith.v1.Files.Link:output_type -> kith.v1.LinkFileResponse
-	13, // 60: kith.v1.Files.Shared:output_type -> kith.v1.SharedFilesResponse
-	15, // 61: kith.v1.Files.Open:output_type -> kith.v1.OpenOnceResponse
-	17, // 62: kith.v1.Files.Openable:output_type -> kith.v1.OpenableResponse
-	19, // 63: kith.v1.Files.Upload:output_type -> kith.v1.UploadResponse
-	21, // 64: kith.v1.Files.Progress:output_type -> kith.v1.FileProgressResponse
-	23, // 65: kith.v1.Files.Finish:output_type -> kith.v1.FinishFileResponse
-	25, // 66: kith.v1.Files.Unscanned:output_type -> kith.v1.UnscannedResponse
-	27, // 67: kith.v1.Files.RecordScan:output_type -> kith.v1.RecordScanResponse
-	29, // 68: kith.v1.Files.Rescan:output_type -> kith.v1.RescanFileResponse
-	31, // 69: kith.v1.Files.Describe:output_type -> kith.v1.DescribeFilesResponse
-	33, // 70: kith.v1.Files.Use:output_type -> kith.v1.UseFileResponse
-	35, // 71: kith.v1.Files.Copied:output_type -> kith.v1.FileCopiedResponse
-	37, // 72: kith.v1.Files.Expire:output_type -> kith.v1.ExpireFileResponse
-	39, // 73: kith.v1.Files.Review:output_type -> kith.v1.ReviewFilesResponse
-	41, // 74: kith.v1.Files.Locate:output_type -> kith.v1.LocateFileResponse
-	41, // 75: kith.v1.Files.Find:output_type -> kith.v1.LocateFileResponse
-	44, // 76: kith.v1.Files.CheckAttachment:output_type -> kith.v1.CheckAttachmentResponse
-	41, // 77: kith.v1.Files.FindEvidence:output_type -> kith.v1.LocateFileResponse
-	50, // 78: kith.v1.Files.ShareOwn:output_type -> kith.v1.ShareFileResponse
-	50, // 79: kith.v1.Files.ShareEvidence:output_type -> kith.v1.ShareFileResponse
-	50, // 80: kith.v1.Files.ShareBlob:output_type -> kith.v1.ShareFileResponse
-	50, // 81: kith.v1.Files.AttachEvidence:output_type -> kith.v1.ShareFileResponse
-	52, // 82: kith.v1.Files.Reserve:output_type -> kith.v1.ReserveFilesResponse
-	54, // 83: kith.v1.Files.DetachPage:output_type -> kith.v1.DetachPageResponse
-	56, // 84: kith.v1.Files.ForgetPage:output_type -> kith.v1.ForgetFilesPageResponse
-	58, // 85: kith.v1.Files.CloseOnce:output_type -> kith.v1.CloseOnceResponse
-	60, // 86: kith.v1.Files.RetainBlob:output_type -> kith.v1.RetainBlobResponse
-	62, // 87: kith.v1.Files.ReleaseBlob:output_type -> kith.v1.ReleaseBlobResponse
-	64, // 88: kith.v1.Files.GetBlob:output_type -> kith.v1.GetBlobResponse
-	68, // 89: kith.v1.Files.ReplaceObject:output_type -> kith.v1.ReplaceObjectResponse
-	68, // 90: kith.v1.Files.ReplacePartObject:output_type -> kith.v1.ReplaceObjectResponse
-	70, // 91: kith.v1.Files.Discarded:output_type -> kith.v1.DiscardedResponse
-	72, // 92: kith.v1.Files.Deleted:output_type -> kith.v1.ObjectDeletedResponse
-	56, // [56:93] is the sub-list for method output_type
-	19, // [19:56] is the sub-list for method input_type
+	31, // 33: kith.v1.Files.DescribeForApp:input_type -> kith.v1.DescribeAppFilesRequest
+	33, // 34: kith.v1.Files.Use:input_type -> kith.v1.UseFileRequest
+	35, // 35: kith.v1.Files.Copied:input_type -> kith.v1.FileCopiedRequest
+	37, // 36: kith.v1.Files.Expire:input_type -> kith.v1.ExpireFileRequest
+	39, // 37: kith.v1.Files.Review:input_type -> kith.v1.ReviewFilesRequest
+	41, // 38: kith.v1.Files.Locate:input_type -> kith.v1.LocateFileRequest
+	43, // 39: kith.v1.Files.Find:input_type -> kith.v1.FindFileRequest
+	44, // 40: kith.v1.Files.CheckAttachment:input_type -> kith.v1.CheckAttachmentRequest
+	46, // 41: kith.v1.Files.FindEvidence:input_type -> kith.v1.FindEvidenceFileRequest
+	47, // 42: kith.v1.Files.ShareOwn:input_type -> kith.v1.ShareOwnFileRequest
+	48, // 43: kith.v1.Files.ShareEvidence:input_type -> kith.v1.ShareEvidenceFileRequest
+	49, // 44: kith.v1.Files.ShareBlob:input_type -> kith.v1.ShareBlobRequest
+	50, // 45: kith.v1.Files.AttachEvidence:input_type -> kith.v1.AttachEvidenceFileRequest
+	52, // 46: kith.v1.Files.Reserve:input_type -> kith.v1.ReserveFilesRequest
+	54, // 47: kith.v1.Files.DetachPage:input_type -> kith.v1.DetachPageRequest
+	56, // 48: kith.v1.Files.ForgetPage:input_type -> kith.v1.ForgetFilesPageRequest
+	58, // 49: kith.v1.Files.CloseOnce:input_type -> kith.v1.CloseOnceRequest
+	60, // 50: kith.v1.Files.RetainBlob:input_type -> kith.v1.RetainBlobRequest
+	62, // 51: kith.v1.Files.ReleaseBlob:input_type -> kith.v1.ReleaseBlobRequest
+	64, // 52: kith.v1.Files.GetBlob:input_type -> kith.v1.GetBlobRequest
+	67, // 53: kith.v1.Files.ReplaceObject:input_type -> kith.v1.ReplaceObjectRequest
+	68, // 54: kith.v1.Files.ReplacePartObject:input_type -> kith.v1.ReplacePartObjectRequest
+	70, // 55: kith.v1.Files.Discarded:input_type -> kith.v1.DiscardedRequest
+	72, // 56: kith.v1.Files.Deleted:input_type -> kith.v1.ObjectDeletedRequest
+	3,  // 57: kith.v1.Files.Begin:output_type -> kith.v1.BeginFileResponse
+	5,  // 58: kith.v1.Files.List:output_type -> kith.v1.ListFilesResponse
+	8,  // 59: kith.v1.Files.Delete:output_type -> kith.v1.DeleteFileResponse
+	11, // 60: kith.v1.Files.Link:output_type -> kith.v1.LinkFileResponse
+	13, // 61: kith.v1.Files.Shared:output_type -> kith.v1.SharedFilesResponse
+	15, // 62: kith.v1.Files.Open:output_type -> kith.v1.OpenOnceResponse
+	17, // 63: kith.v1.Files.Openable:output_type -> kith.v1.OpenableResponse
+	19, // 64: kith.v1.Files.Upload:output_type -> kith.v1.UploadResponse
+	21, // 65: kith.v1.Files.Progress:output_type -> kith.v1.FileProgressResponse
+	23, // 66: kith.v1.Files.Finish:output_type -> kith.v1.FinishFileResponse
+	25, // 67: kith.v1.Files.Unscanned:output_type -> kith.v1.UnscannedResponse
+	27, // 68: kith.v1.Files.RecordScan:output_type -> kith.v1.RecordScanResponse
+	29, // 69: kith.v1.Files.Rescan:output_type -> kith.v1.RescanFileResponse
+	32, // 70: kith.v1.Files.Describe:output_type -> kith.v1.DescribeFilesResponse
+	32, // 71: kith.v1.Files.DescribeForApp:output_type -> kith.v1.DescribeFilesResponse
+	34, // 72: kith.v1.Files.Use:output_type -> kith.v1.UseFileResponse
+	36, // 73: kith.v1.Files.Copied:output_type -> kith.v1.FileCopiedResponse
+	38, // 74: kith.v1.Files.Expire:output_type -> kith.v1.ExpireFileResponse
+	40, // 75: kith.v1.Files.Review:output_type -> kith.v1.ReviewFilesResponse
+	42, // 76: kith.v1.Files.Locate:output_type -> kith.v1.LocateFileResponse
+	42, // 77: kith.v1.Files.Find:output_type -> kith.v1.LocateFileResponse
+	45, // 78: kith.v1.Files.CheckAttachment:output_type -> kith.v1.CheckAttachmentResponse
+	42, // 79: kith.v1.Files.FindEvidence:output_type -> kith.v1.LocateFileResponse
+	51, // 80: kith.v1.Files.ShareOwn:output_type -> kith.v1.ShareFileResponse
+	51, // 81: kith.v1.Files.ShareEvidence:output_type -> kith.v1.ShareFileResponse
+	51, // 82: kith.v1.Files.ShareBlob:output_type -> kith.v1.ShareFileResponse
+	51, // 83: kith.v1.Files.AttachEvidence:output_type -> kith.v1.ShareFileResponse
+	53, // 84: kith.v1.Files.Reserve:output_type -> kith.v1.ReserveFilesResponse
+	55, // 85: kith.v1.Files.DetachPage:output_type -> kith.v1.DetachPageResponse
+	57, // 86: kith.v1.Files.ForgetPage:output_type -> kith.v1.ForgetFilesPageResponse
+	59, // 87: kith.v1.Files.CloseOnce:output_type -> kith.v1.CloseOnceResponse
+	61, // 88: kith.v1.Files.RetainBlob:output_type -> kith.v1.RetainBlobResponse
+	63, // 89: kith.v1.Files.ReleaseBlob:output_type -> kith.v1.ReleaseBlobResponse
+	65, // 90: kith.v1.Files.GetBlob:output_type -> kith.v1.GetBlobResponse
+	69, // 91: kith.v1.Files.ReplaceObject:output_type -> kith.v1.ReplaceObjectResponse
+	69, // 92: kith.v1.Files.ReplacePartObject:output_type -> kith.v1.ReplaceObjectResponse
+	71, // 93: kith.v1.Files.Discarded:output_type -> kith.v1.DiscardedResponse
+	73, // 94: kith.v1.Files.Deleted:output_type -> kith.v1.ObjectDeletedResponse
+	57, // [57:95] is the sub-list for method output_type
+	19, // [19:57] is the sub-list for method input_type
 	19, // [19:19] is the sub-list for extension type_name
 	19, // [19:19] is the sub-list for extension extendee
 	0,  // [0:19] is the sub-list for field type_name
@@ -5079,7 +5138,7 @@ func file_actors_feature_files_files_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_files_files_proto_rawDesc), len(file_actors_feature_files_files_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   83,
+			NumMessages:   84,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -247,6 +247,16 @@ func (m *DescribeFilesRequest) CloneVT() *DescribeFilesRequest {
 	return ProtoClone(m).(*DescribeFilesRequest)
 }
 
+func (m *DescribeAppFilesRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *DescribeAppFilesRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *DescribeAppFilesRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *DescribeAppFilesRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *DescribeAppFilesRequest) CloneVT() *DescribeAppFilesRequest {
+	return ProtoClone(m).(*DescribeAppFilesRequest)
+}
+
 func (m *DescribeFilesResponse) SizeVT() int                { return ProtoSize(m) }
 func (m *DescribeFilesResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
 func (m *DescribeFilesResponse) MarshalToSizedBufferVT(b []byte) (int, error) {

@@ -85,7 +85,7 @@ func (x DecideFriendRequest_Decision) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use DecideFriendRequest_Decision.Descriptor instead.
 func (DecideFriendRequest_Decision) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{23, 0}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{27, 0}
 }
 
 type FriendChanged_State int32
@@ -140,7 +140,7 @@ func (x FriendChanged_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use FriendChanged_State.Descriptor instead.
 func (FriendChanged_State) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{31, 0}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{35, 0}
 }
 
 type FriendRules_Rule int32
@@ -198,7 +198,223 @@ func (x FriendRules_Rule) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use FriendRules_Rule.Descriptor instead.
 func (FriendRules_Rule) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{34, 0}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{38, 0}
+}
+
+type AddFriendRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	RequestId     string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	UserId        string                 `protobuf:"bytes,2,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	FriendUserId  string                 `protobuf:"bytes,3,opt,name=friend_user_id,json=friendUserId,proto3" json:"friend_user_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AddFriendRequest) Reset() {
+	*x = AddFriendRequest{}
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[0]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AddFriendRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AddFriendRequest) ProtoMessage() {}
+
+func (x *AddFriendRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[0]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AddFriendRequest.ProtoReflect.Descriptor instead.
+func (*AddFriendRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{0}
+}
+
+func (x *AddFriendRequest) GetRequestId() string {
+	if x != nil {
+		return x.RequestId
+	}
+	return ""
+}
+
+func (x *AddFriendRequest) GetUserId() string {
+	if x != nil {
+		return x.UserId
+	}
+	return ""
+}
+
+func (x *AddFriendRequest) GetFriendUserId() string {
+	if x != nil {
+		return x.FriendUserId
+	}
+	return ""
+}
+
+type AddFriendResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AddFriendResponse) Reset() {
+	*x = AddFriendResponse{}
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AddFriendResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AddFriendResponse) ProtoMessage() {}
+
+func (x *AddFriendResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AddFriendResponse.ProtoReflect.Descriptor instead.
+func (*AddFriendResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{1}
+}
+
+type CheckFriendRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	FriendUserId  string                 `protobuf:"bytes,2,opt,name=friend_user_id,json=friendUserId,proto3" json:"friend_user_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CheckFriendRequest) Reset() {
+	*x = CheckFriendRequest{}
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CheckFriendRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CheckFriendRequest) ProtoMessage() {}
+
+func (x *CheckFriendRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CheckFriendRequest.ProtoReflect.Descriptor instead.
+func (*CheckFriendRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *CheckFriendRequest) GetUserId() string {
+	if x != nil {
+		return x.UserId
+	}
+	return ""
+}
+
+func (x *CheckFriendRequest) GetFriendUserId() string {
+	if x != nil {
+		return x.FriendUserId
+	}
+	return ""
+}
+
+type CheckFriendResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Friend        bool                   `protobuf:"varint,1,opt,name=friend,proto3" json:"friend,omitempty"`
+	Blocked       bool                   `protobuf:"varint,2,opt,name=blocked,proto3" json:"blocked,omitempty"` // True if the user has blocked `friend_user_id`.
+	Full          bool                   `protobuf:"varint,3,opt,name=full,proto3" json:"full,omitempty"`       // True if the user has reached `max_friends`.
+	Minor         bool                   `protobuf:"varint,4,opt,name=minor,proto3" json:"minor,omitempty"`     // True if the user is a minor.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CheckFriendResponse) Reset() {
+	*x = CheckFriendResponse{}
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CheckFriendResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CheckFriendResponse) ProtoMessage() {}
+
+func (x *CheckFriendResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CheckFriendResponse.ProtoReflect.Descriptor instead.
+func (*CheckFriendResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *CheckFriendResponse) GetFriend() bool {
+	if x != nil {
+		return x.Friend
+	}
+	return false
+}
+
+func (x *CheckFriendResponse) GetBlocked() bool {
+	if x != nil {
+		return x.Blocked
+	}
+	return false
+}
+
+func (x *CheckFriendResponse) GetFull() bool {
+	if x != nil {
+		return x.Full
+	}
+	return false
+}
+
+func (x *CheckFriendResponse) GetMinor() bool {
+	if x != nil {
+		return x.Minor
+	}
+	return false
 }
 
 type FriendRulesRequest struct {
@@ -210,7 +426,7 @@ type FriendRulesRequest struct {
 
 func (x *FriendRulesRequest) Reset() {
 	*x = FriendRulesRequest{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[0]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -222,7 +438,7 @@ func (x *FriendRulesRequest) String() string {
 func (*FriendRulesRequest) ProtoMessage() {}
 
 func (x *FriendRulesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[0]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -235,7 +451,7 @@ func (x *FriendRulesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FriendRulesRequest.ProtoReflect.Descriptor instead.
 func (*FriendRulesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *FriendRulesRequest) GetUserId() string {
@@ -259,7 +475,7 @@ type FriendRulesResponse struct {
 
 func (x *FriendRulesResponse) Reset() {
 	*x = FriendRulesResponse{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[1]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -271,7 +487,7 @@ func (x *FriendRulesResponse) String() string {
 func (*FriendRulesResponse) ProtoMessage() {}
 
 func (x *FriendRulesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[1]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -284,7 +500,7 @@ func (x *FriendRulesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FriendRulesResponse.ProtoReflect.Descriptor instead.
 func (*FriendRulesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *FriendRulesResponse) GetRule() FriendRules_Rule {
@@ -321,7 +537,7 @@ type SetFriendRulesRequest struct {
 
 func (x *SetFriendRulesRequest) Reset() {
 	*x = SetFriendRulesRequest{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[2]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -333,7 +549,7 @@ func (x *SetFriendRulesRequest) String() string {
 func (*SetFriendRulesRequest) ProtoMessage() {}
 
 func (x *SetFriendRulesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[2]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -346,7 +562,7 @@ func (x *SetFriendRulesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetFriendRulesRequest.ProtoReflect.Descriptor instead.
 func (*SetFriendRulesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *SetFriendRulesRequest) GetRequestId() string {
@@ -384,7 +600,7 @@ type FriendQuestion struct {
 
 func (x *FriendQuestion) Reset() {
 	*x = FriendQuestion{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[3]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -396,7 +612,7 @@ func (x *FriendQuestion) String() string {
 func (*FriendQuestion) ProtoMessage() {}
 
 func (x *FriendQuestion) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[3]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -409,7 +625,7 @@ func (x *FriendQuestion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FriendQuestion.ProtoReflect.Descriptor instead.
 func (*FriendQuestion) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *FriendQuestion) GetQuestion() string {
@@ -441,7 +657,7 @@ type SetFriendRulesResponse struct {
 
 func (x *SetFriendRulesResponse) Reset() {
 	*x = SetFriendRulesResponse{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[4]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -453,7 +669,7 @@ func (x *SetFriendRulesResponse) String() string {
 func (*SetFriendRulesResponse) ProtoMessage() {}
 
 func (x *SetFriendRulesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[4]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -466,7 +682,7 @@ func (x *SetFriendRulesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetFriendRulesResponse.ProtoReflect.Descriptor instead.
 func (*SetFriendRulesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{8}
 }
 
 type SendFriendRequest struct {
@@ -481,7 +697,7 @@ type SendFriendRequest struct {
 
 func (x *SendFriendRequest) Reset() {
 	*x = SendFriendRequest{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[5]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -493,7 +709,7 @@ func (x *SendFriendRequest) String() string {
 func (*SendFriendRequest) ProtoMessage() {}
 
 func (x *SendFriendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[5]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -506,7 +722,7 @@ func (x *SendFriendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendFriendRequest.ProtoReflect.Descriptor instead.
 func (*SendFriendRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *SendFriendRequest) GetRequestId() string {
@@ -548,7 +764,7 @@ type SendFriendResponse struct {
 
 func (x *SendFriendResponse) Reset() {
 	*x = SendFriendResponse{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[6]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -560,7 +776,7 @@ func (x *SendFriendResponse) String() string {
 func (*SendFriendResponse) ProtoMessage() {}
 
 func (x *SendFriendResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[6]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -573,7 +789,7 @@ func (x *SendFriendResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendFriendResponse.ProtoReflect.Descriptor instead.
 func (*SendFriendResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *SendFriendResponse) GetWrong() bool {
@@ -593,7 +809,7 @@ type AcceptFriendRequest struct {
 
 func (x *AcceptFriendRequest) Reset() {
 	*x = AcceptFriendRequest{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[7]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -605,7 +821,7 @@ func (x *AcceptFriendRequest) String() string {
 func (*AcceptFriendRequest) ProtoMessage() {}
 
 func (x *AcceptFriendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[7]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -618,7 +834,7 @@ func (x *AcceptFriendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AcceptFriendRequest.ProtoReflect.Descriptor instead.
 func (*AcceptFriendRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *AcceptFriendRequest) GetRequestId() string {
@@ -643,7 +859,7 @@ type AcceptFriendResponse struct {
 
 func (x *AcceptFriendResponse) Reset() {
 	*x = AcceptFriendResponse{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[8]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -655,7 +871,7 @@ func (x *AcceptFriendResponse) String() string {
 func (*AcceptFriendResponse) ProtoMessage() {}
 
 func (x *AcceptFriendResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[8]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -668,7 +884,7 @@ func (x *AcceptFriendResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AcceptFriendResponse.ProtoReflect.Descriptor instead.
 func (*AcceptFriendResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{12}
 }
 
 type DeclineFriendRequest struct {
@@ -681,7 +897,7 @@ type DeclineFriendRequest struct {
 
 func (x *DeclineFriendRequest) Reset() {
 	*x = DeclineFriendRequest{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[9]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -693,7 +909,7 @@ func (x *DeclineFriendRequest) String() string {
 func (*DeclineFriendRequest) ProtoMessage() {}
 
 func (x *DeclineFriendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[9]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -706,7 +922,7 @@ func (x *DeclineFriendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeclineFriendRequest.ProtoReflect.Descriptor instead.
 func (*DeclineFriendRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *DeclineFriendRequest) GetRequestId() string {
@@ -731,7 +947,7 @@ type DeclineFriendResponse struct {
 
 func (x *DeclineFriendResponse) Reset() {
 	*x = DeclineFriendResponse{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[10]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -743,7 +959,7 @@ func (x *DeclineFriendResponse) String() string {
 func (*DeclineFriendResponse) ProtoMessage() {}
 
 func (x *DeclineFriendResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[10]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -756,7 +972,7 @@ func (x *DeclineFriendResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeclineFriendResponse.ProtoReflect.Descriptor instead.
 func (*DeclineFriendResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{14}
 }
 
 type WithdrawFriendRequest struct {
@@ -769,7 +985,7 @@ type WithdrawFriendRequest struct {
 
 func (x *WithdrawFriendRequest) Reset() {
 	*x = WithdrawFriendRequest{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[11]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -781,7 +997,7 @@ func (x *WithdrawFriendRequest) String() string {
 func (*WithdrawFriendRequest) ProtoMessage() {}
 
 func (x *WithdrawFriendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[11]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -794,7 +1010,7 @@ func (x *WithdrawFriendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WithdrawFriendRequest.ProtoReflect.Descriptor instead.
 func (*WithdrawFriendRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *WithdrawFriendRequest) GetRequestId() string {
@@ -819,7 +1035,7 @@ type WithdrawFriendResponse struct {
 
 func (x *WithdrawFriendResponse) Reset() {
 	*x = WithdrawFriendResponse{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[12]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -831,7 +1047,7 @@ func (x *WithdrawFriendResponse) String() string {
 func (*WithdrawFriendResponse) ProtoMessage() {}
 
 func (x *WithdrawFriendResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[12]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -844,7 +1060,7 @@ func (x *WithdrawFriendResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WithdrawFriendResponse.ProtoReflect.Descriptor instead.
 func (*WithdrawFriendResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{16}
 }
 
 type RemoveFriendRequest struct {
@@ -857,7 +1073,7 @@ type RemoveFriendRequest struct {
 
 func (x *RemoveFriendRequest) Reset() {
 	*x = RemoveFriendRequest{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[13]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -869,7 +1085,7 @@ func (x *RemoveFriendRequest) String() string {
 func (*RemoveFriendRequest) ProtoMessage() {}
 
 func (x *RemoveFriendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[13]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -882,7 +1098,7 @@ func (x *RemoveFriendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveFriendRequest.ProtoReflect.Descriptor instead.
 func (*RemoveFriendRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *RemoveFriendRequest) GetRequestId() string {
@@ -907,7 +1123,7 @@ type RemoveFriendResponse struct {
 
 func (x *RemoveFriendResponse) Reset() {
 	*x = RemoveFriendResponse{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[14]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -919,7 +1135,7 @@ func (x *RemoveFriendResponse) String() string {
 func (*RemoveFriendResponse) ProtoMessage() {}
 
 func (x *RemoveFriendResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[14]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -932,7 +1148,7 @@ func (x *RemoveFriendResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveFriendResponse.ProtoReflect.Descriptor instead.
 func (*RemoveFriendResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{18}
 }
 
 type TagFriendRequest struct {
@@ -947,7 +1163,7 @@ type TagFriendRequest struct {
 
 func (x *TagFriendRequest) Reset() {
 	*x = TagFriendRequest{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[15]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -959,7 +1175,7 @@ func (x *TagFriendRequest) String() string {
 func (*TagFriendRequest) ProtoMessage() {}
 
 func (x *TagFriendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[15]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -972,7 +1188,7 @@ func (x *TagFriendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TagFriendRequest.ProtoReflect.Descriptor instead.
 func (*TagFriendRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *TagFriendRequest) GetRequestId() string {
@@ -1011,7 +1227,7 @@ type TagFriendResponse struct {
 
 func (x *TagFriendResponse) Reset() {
 	*x = TagFriendResponse{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[16]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1023,7 +1239,7 @@ func (x *TagFriendResponse) String() string {
 func (*TagFriendResponse) ProtoMessage() {}
 
 func (x *TagFriendResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[16]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1036,7 +1252,7 @@ func (x *TagFriendResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TagFriendResponse.ProtoReflect.Descriptor instead.
 func (*TagFriendResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{20}
 }
 
 type ListFriendsRequest struct {
@@ -1049,7 +1265,7 @@ type ListFriendsRequest struct {
 
 func (x *ListFriendsRequest) Reset() {
 	*x = ListFriendsRequest{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[17]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1061,7 +1277,7 @@ func (x *ListFriendsRequest) String() string {
 func (*ListFriendsRequest) ProtoMessage() {}
 
 func (x *ListFriendsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[17]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1074,7 +1290,7 @@ func (x *ListFriendsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFriendsRequest.ProtoReflect.Descriptor instead.
 func (*ListFriendsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ListFriendsRequest) GetCursor() string {
@@ -1101,7 +1317,7 @@ type ListFriendsResponse struct {
 
 func (x *ListFriendsResponse) Reset() {
 	*x = ListFriendsResponse{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[18]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1113,7 +1329,7 @@ func (x *ListFriendsResponse) String() string {
 func (*ListFriendsResponse) ProtoMessage() {}
 
 func (x *ListFriendsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[18]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1126,7 +1342,7 @@ func (x *ListFriendsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFriendsResponse.ProtoReflect.Descriptor instead.
 func (*ListFriendsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ListFriendsResponse) GetFriends() []*Friend {
@@ -1153,7 +1369,7 @@ type ListFriendRequestsRequest struct {
 
 func (x *ListFriendRequestsRequest) Reset() {
 	*x = ListFriendRequestsRequest{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[19]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1165,7 +1381,7 @@ func (x *ListFriendRequestsRequest) String() string {
 func (*ListFriendRequestsRequest) ProtoMessage() {}
 
 func (x *ListFriendRequestsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[19]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1178,7 +1394,7 @@ func (x *ListFriendRequestsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFriendRequestsRequest.ProtoReflect.Descriptor instead.
 func (*ListFriendRequestsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ListFriendRequestsRequest) GetCursor() string {
@@ -1205,7 +1421,7 @@ type ListFriendRequestsResponse struct {
 
 func (x *ListFriendRequestsResponse) Reset() {
 	*x = ListFriendRequestsResponse{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[20]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1217,7 +1433,7 @@ func (x *ListFriendRequestsResponse) String() string {
 func (*ListFriendRequestsResponse) ProtoMessage() {}
 
 func (x *ListFriendRequestsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[20]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1230,7 +1446,7 @@ func (x *ListFriendRequestsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFriendRequestsResponse.ProtoReflect.Descriptor instead.
 func (*ListFriendRequestsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ListFriendRequestsResponse) GetRequests() []*PendingFriend {
@@ -1258,7 +1474,7 @@ type ApplyFriendRulesRequest struct {
 
 func (x *ApplyFriendRulesRequest) Reset() {
 	*x = ApplyFriendRulesRequest{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[21]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1270,7 +1486,7 @@ func (x *ApplyFriendRulesRequest) String() string {
 func (*ApplyFriendRulesRequest) ProtoMessage() {}
 
 func (x *ApplyFriendRulesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[21]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1283,7 +1499,7 @@ func (x *ApplyFriendRulesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyFriendRulesRequest.ProtoReflect.Descriptor instead.
 func (*ApplyFriendRulesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ApplyFriendRulesRequest) GetUserId() string {
@@ -1320,7 +1536,7 @@ type ApplyFriendRulesResponse struct {
 
 func (x *ApplyFriendRulesResponse) Reset() {
 	*x = ApplyFriendRulesResponse{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[22]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1332,7 +1548,7 @@ func (x *ApplyFriendRulesResponse) String() string {
 func (*ApplyFriendRulesResponse) ProtoMessage() {}
 
 func (x *ApplyFriendRulesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[22]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1345,7 +1561,7 @@ func (x *ApplyFriendRulesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyFriendRulesResponse.ProtoReflect.Descriptor instead.
 func (*ApplyFriendRulesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ApplyFriendRulesResponse) GetWrong() bool {
@@ -1395,7 +1611,7 @@ type DecideFriendRequest struct {
 
 func (x *DecideFriendRequest) Reset() {
 	*x = DecideFriendRequest{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[23]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1407,7 +1623,7 @@ func (x *DecideFriendRequest) String() string {
 func (*DecideFriendRequest) ProtoMessage() {}
 
 func (x *DecideFriendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[23]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1420,7 +1636,7 @@ func (x *DecideFriendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecideFriendRequest.ProtoReflect.Descriptor instead.
 func (*DecideFriendRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *DecideFriendRequest) GetBy() string {
@@ -1459,7 +1675,7 @@ type DecideFriendResponse struct {
 
 func (x *DecideFriendResponse) Reset() {
 	*x = DecideFriendResponse{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[24]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1471,7 +1687,7 @@ func (x *DecideFriendResponse) String() string {
 func (*DecideFriendResponse) ProtoMessage() {}
 
 func (x *DecideFriendResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[24]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1484,7 +1700,7 @@ func (x *DecideFriendResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecideFriendResponse.ProtoReflect.Descriptor instead.
 func (*DecideFriendResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{28}
 }
 
 type SyncFriendStateRequest struct {
@@ -1500,7 +1716,7 @@ type SyncFriendStateRequest struct {
 
 func (x *SyncFriendStateRequest) Reset() {
 	*x = SyncFriendStateRequest{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[25]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1512,7 +1728,7 @@ func (x *SyncFriendStateRequest) String() string {
 func (*SyncFriendStateRequest) ProtoMessage() {}
 
 func (x *SyncFriendStateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[25]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1525,7 +1741,7 @@ func (x *SyncFriendStateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncFriendStateRequest.ProtoReflect.Descriptor instead.
 func (*SyncFriendStateRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *SyncFriendStateRequest) GetUserId() string {
@@ -1571,7 +1787,7 @@ type SyncFriendStateResponse struct {
 
 func (x *SyncFriendStateResponse) Reset() {
 	*x = SyncFriendStateResponse{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[26]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1583,7 +1799,7 @@ func (x *SyncFriendStateResponse) String() string {
 func (*SyncFriendStateResponse) ProtoMessage() {}
 
 func (x *SyncFriendStateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[26]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1596,7 +1812,7 @@ func (x *SyncFriendStateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncFriendStateResponse.ProtoReflect.Descriptor instead.
 func (*SyncFriendStateResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{30}
 }
 
 type ReviewFriendsRequest struct {
@@ -1609,7 +1825,7 @@ type ReviewFriendsRequest struct {
 
 func (x *ReviewFriendsRequest) Reset() {
 	*x = ReviewFriendsRequest{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[27]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1621,7 +1837,7 @@ func (x *ReviewFriendsRequest) String() string {
 func (*ReviewFriendsRequest) ProtoMessage() {}
 
 func (x *ReviewFriendsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[27]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1634,7 +1850,7 @@ func (x *ReviewFriendsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewFriendsRequest.ProtoReflect.Descriptor instead.
 func (*ReviewFriendsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ReviewFriendsRequest) GetFriends() bool {
@@ -1659,7 +1875,7 @@ type ReviewFriendsResponse struct {
 
 func (x *ReviewFriendsResponse) Reset() {
 	*x = ReviewFriendsResponse{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[28]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1671,7 +1887,7 @@ func (x *ReviewFriendsResponse) String() string {
 func (*ReviewFriendsResponse) ProtoMessage() {}
 
 func (x *ReviewFriendsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[28]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1684,7 +1900,7 @@ func (x *ReviewFriendsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewFriendsResponse.ProtoReflect.Descriptor instead.
 func (*ReviewFriendsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{32}
 }
 
 type ExpireFriendRequest struct {
@@ -1696,7 +1912,7 @@ type ExpireFriendRequest struct {
 
 func (x *ExpireFriendRequest) Reset() {
 	*x = ExpireFriendRequest{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[29]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1708,7 +1924,7 @@ func (x *ExpireFriendRequest) String() string {
 func (*ExpireFriendRequest) ProtoMessage() {}
 
 func (x *ExpireFriendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[29]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1721,7 +1937,7 @@ func (x *ExpireFriendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpireFriendRequest.ProtoReflect.Descriptor instead.
 func (*ExpireFriendRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ExpireFriendRequest) GetUser() uint64 {
@@ -1739,7 +1955,7 @@ type ExpireFriendResponse struct {
 
 func (x *ExpireFriendResponse) Reset() {
 	*x = ExpireFriendResponse{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[30]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1751,7 +1967,7 @@ func (x *ExpireFriendResponse) String() string {
 func (*ExpireFriendResponse) ProtoMessage() {}
 
 func (x *ExpireFriendResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[30]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1764,7 +1980,7 @@ func (x *ExpireFriendResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpireFriendResponse.ProtoReflect.Descriptor instead.
 func (*ExpireFriendResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{34}
 }
 
 // FriendChanged is sent to a user's devices when their friendship with another user, or a request between
@@ -1779,7 +1995,7 @@ type FriendChanged struct {
 
 func (x *FriendChanged) Reset() {
 	*x = FriendChanged{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[31]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1791,7 +2007,7 @@ func (x *FriendChanged) String() string {
 func (*FriendChanged) ProtoMessage() {}
 
 func (x *FriendChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[31]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1804,7 +2020,7 @@ func (x *FriendChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FriendChanged.ProtoReflect.Descriptor instead.
 func (*FriendChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *FriendChanged) GetUserId() string {
@@ -1831,7 +2047,7 @@ type FriendRulesChanged struct {
 
 func (x *FriendRulesChanged) Reset() {
 	*x = FriendRulesChanged{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[32]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1843,7 +2059,7 @@ func (x *FriendRulesChanged) String() string {
 func (*FriendRulesChanged) ProtoMessage() {}
 
 func (x *FriendRulesChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[32]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1856,7 +2072,7 @@ func (x *FriendRulesChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FriendRulesChanged.ProtoReflect.Descriptor instead.
 func (*FriendRulesChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{36}
 }
 
 // FriendTagged is sent to a user's devices when they change a friend's star or tags. Refetch them with
@@ -1870,7 +2086,7 @@ type FriendTagged struct {
 
 func (x *FriendTagged) Reset() {
 	*x = FriendTagged{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[33]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1882,7 +2098,7 @@ func (x *FriendTagged) String() string {
 func (*FriendTagged) ProtoMessage() {}
 
 func (x *FriendTagged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[33]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1895,7 +2111,7 @@ func (x *FriendTagged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FriendTagged.ProtoReflect.Descriptor instead.
 func (*FriendTagged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *FriendTagged) GetUserId() string {
@@ -1917,7 +2133,7 @@ type FriendRules struct {
 
 func (x *FriendRules) Reset() {
 	*x = FriendRules{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[34]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1929,7 +2145,7 @@ func (x *FriendRules) String() string {
 func (*FriendRules) ProtoMessage() {}
 
 func (x *FriendRules) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[34]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1942,7 +2158,7 @@ func (x *FriendRules) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FriendRules.ProtoReflect.Descriptor instead.
 func (*FriendRules) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *FriendRules) GetRule() FriendRules_Rule {
@@ -1981,7 +2197,7 @@ type PendingFriend struct {
 
 func (x *PendingFriend) Reset() {
 	*x = PendingFriend{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[35]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1993,7 +2209,7 @@ func (x *PendingFriend) String() string {
 func (*PendingFriend) ProtoMessage() {}
 
 func (x *PendingFriend) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[35]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2006,7 +2222,7 @@ func (x *PendingFriend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PendingFriend.ProtoReflect.Descriptor instead.
 func (*PendingFriend) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *PendingFriend) GetUserId() string {
@@ -2061,7 +2277,7 @@ type FriendAttempts struct {
 
 func (x *FriendAttempts) Reset() {
 	*x = FriendAttempts{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[36]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2073,7 +2289,7 @@ func (x *FriendAttempts) String() string {
 func (*FriendAttempts) ProtoMessage() {}
 
 func (x *FriendAttempts) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[36]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2086,7 +2302,7 @@ func (x *FriendAttempts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FriendAttempts.ProtoReflect.Descriptor instead.
 func (*FriendAttempts) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *FriendAttempts) GetAttempts() []*FriendAttempts_Attempt {
@@ -2111,7 +2327,7 @@ type FriendSide struct {
 
 func (x *FriendSide) Reset() {
 	*x = FriendSide{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[37]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2123,7 +2339,7 @@ func (x *FriendSide) String() string {
 func (*FriendSide) ProtoMessage() {}
 
 func (x *FriendSide) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[37]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2136,7 +2352,7 @@ func (x *FriendSide) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FriendSide.ProtoReflect.Descriptor instead.
 func (*FriendSide) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{37}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *FriendSide) GetUserId() string {
@@ -2185,7 +2401,7 @@ type FriendRules_Question struct {
 
 func (x *FriendRules_Question) Reset() {
 	*x = FriendRules_Question{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[38]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2197,7 +2413,7 @@ func (x *FriendRules_Question) String() string {
 func (*FriendRules_Question) ProtoMessage() {}
 
 func (x *FriendRules_Question) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[38]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2210,7 +2426,7 @@ func (x *FriendRules_Question) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FriendRules_Question.ProtoReflect.Descriptor instead.
 func (*FriendRules_Question) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{34, 0}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{38, 0}
 }
 
 func (x *FriendRules_Question) GetText() string {
@@ -2245,7 +2461,7 @@ type FriendAttempts_Attempt struct {
 
 func (x *FriendAttempts_Attempt) Reset() {
 	*x = FriendAttempts_Attempt{}
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[39]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2257,7 +2473,7 @@ func (x *FriendAttempts_Attempt) String() string {
 func (*FriendAttempts_Attempt) ProtoMessage() {}
 
 func (x *FriendAttempts_Attempt) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_friends_friends_proto_msgTypes[39]
+	mi := &file_actors_feature_friends_friends_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2270,7 +2486,7 @@ func (x *FriendAttempts_Attempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FriendAttempts_Attempt.ProtoReflect.Descriptor instead.
 func (*FriendAttempts_Attempt) Descriptor() ([]byte, []int) {
-	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{36, 0}
+	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{40, 0}
 }
 
 func (x *FriendAttempts_Attempt) GetUser() uint64 {
@@ -2298,7 +2514,21 @@ var File_actors_feature_friends_friends_proto protoreflect.FileDescriptor
 
 const file_actors_feature_friends_friends_proto_rawDesc = "" +
 	"\n" +
-	"$actors/feature/friends/friends.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\x1a\x15actors/user/may.proto\"-\n" +
+	"$actors/feature/friends/friends.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\x1a\x15actors/user/may.proto\"p\n" +
+	"\x10AddFriendRequest\x12\x1d\n" +
+	"\n" +
+	"request_id\x18\x01 \x01(\tR\trequestId\x12\x17\n" +
+	"\auser_id\x18\x02 \x01(\tR\x06userId\x12$\n" +
+	"\x0efriend_user_id\x18\x03 \x01(\tR\ffriendUserId\"\x13\n" +
+	"\x11AddFriendResponse\"S\n" +
+	"\x12CheckFriendRequest\x12\x17\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\x12$\n" +
+	"\x0efriend_user_id\x18\x02 \x01(\tR\ffriendUserId\"q\n" +
+	"\x13CheckFriendResponse\x12\x16\n" +
+	"\x06friend\x18\x01 \x01(\bR\x06friend\x12\x18\n" +
+	"\ablocked\x18\x02 \x01(\bR\ablocked\x12\x12\n" +
+	"\x04full\x18\x03 \x01(\bR\x04full\x12\x14\n" +
+	"\x05minor\x18\x04 \x01(\bR\x05minor\"-\n" +
 	"\x12FriendRulesRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\"z\n" +
 	"\x13FriendRulesResponse\x12-\n" +
@@ -2455,8 +2685,7 @@ const file_actors_feature_friends_friends_proto_rawDesc = "" +
 	"askedUntil\x12\x1f\n" +
 	"\vquiet_until\x18\x04 \x01(\x03R\n" +
 	"quietUntil\x12\x16\n" +
-	"\x06blocks\x18\x05 \x01(\bR\x06blocks:@\x9a\xb5\x18<\b\xab\x01\x1a.to confirm a friendship once both people agree0\x01@\x01J\x01\x03X\x012\xa9\n" +
-	"\n" +
+	"\x06blocks\x18\x05 \x01(\bR\x06blocks:@\x9a\xb5\x18<\b\xab\x01\x1a.to confirm a friendship once both people agree0\x01@\x01J\x01\x03X\x012\xdc\v\n" +
 	"\aFriends\x12X\n" +
 	"\x05Rules\x12\x1b.kith.v1.FriendRulesRequest\x1a\x1c.kith.v1.FriendRulesResponse\"\x14\x8a\xb5\x18\r\b\x01\x12\auser_id@\x01\x90\x02\x01\x12W\n" +
 	"\bSetRules\x12\x1e.kith.v1.SetFriendRulesRequest\x1a\x1f.kith.v1.SetFriendRulesResponse\"\n" +
@@ -2471,7 +2700,9 @@ const file_actors_feature_friends_friends_proto_rawDesc = "" +
 	"\x8a\xb5\x18\x06\b\x010\x01@\x01\x12F\n" +
 	"\x03Tag\x12\x19.kith.v1.TagFriendRequest\x1a\x1a.kith.v1.TagFriendResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12N\n" +
 	"\x04List\x12\x1b.kith.v1.ListFriendsRequest\x1a\x1c.kith.v1.ListFriendsResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12`\n" +
-	"\bRequests\x12\".kith.v1.ListFriendRequestsRequest\x1a#.kith.v1.ListFriendRequestsResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12i\n" +
+	"\bRequests\x12\".kith.v1.ListFriendRequestsRequest\x1a#.kith.v1.ListFriendRequestsResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12S\n" +
+	"\x03Add\x12\x19.kith.v1.AddFriendRequest\x1a\x1a.kith.v1.AddFriendResponse\"\x15\x8a\xb5\x18\x11\b\x01\x12\auser_id(\x01@\x01p\x02\x12\\\n" +
+	"\x05Check\x12\x1b.kith.v1.CheckFriendRequest\x1a\x1c.kith.v1.CheckFriendResponse\"\x18\x8a\xb5\x18\x11\b\x01\x12\auser_id(\x01@\x01p\x01\x90\x02\x01\x12i\n" +
 	"\n" +
 	"ApplyRules\x12 .kith.v1.ApplyFriendRulesRequest\x1a!.kith.v1.ApplyFriendRulesResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12Q\n" +
 	"\x06Decide\x12\x1c.kith.v1.DecideFriendRequest\x1a\x1d.kith.v1.DecideFriendResponse\"\n" +
@@ -2495,99 +2726,107 @@ func file_actors_feature_friends_friends_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_feature_friends_friends_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_actors_feature_friends_friends_proto_msgTypes = make([]protoimpl.MessageInfo, 40)
+var file_actors_feature_friends_friends_proto_msgTypes = make([]protoimpl.MessageInfo, 44)
 var file_actors_feature_friends_friends_proto_goTypes = []any{
 	(DecideFriendRequest_Decision)(0),  // 0: kith.v1.DecideFriendRequest.Decision
 	(FriendChanged_State)(0),           // 1: kith.v1.FriendChanged.State
 	(FriendRules_Rule)(0),              // 2: kith.v1.FriendRules.Rule
-	(*FriendRulesRequest)(nil),         // 3: kith.v1.FriendRulesRequest
-	(*FriendRulesResponse)(nil),        // 4: kith.v1.FriendRulesResponse
-	(*SetFriendRulesRequest)(nil),      // 5: kith.v1.SetFriendRulesRequest
-	(*FriendQuestion)(nil),             // 6: kith.v1.FriendQuestion
-	(*SetFriendRulesResponse)(nil),     // 7: kith.v1.SetFriendRulesResponse
-	(*SendFriendRequest)(nil),          // 8: kith.v1.SendFriendRequest
-	(*SendFriendResponse)(nil),         // 9: kith.v1.SendFriendResponse
-	(*AcceptFriendRequest)(nil),        // 10: kith.v1.AcceptFriendRequest
-	(*AcceptFriendResponse)(nil),       // 11: kith.v1.AcceptFriendResponse
-	(*DeclineFriendRequest)(nil),       // 12: kith.v1.DeclineFriendRequest
-	(*DeclineFriendResponse)(nil),      // 13: kith.v1.DeclineFriendResponse
-	(*WithdrawFriendRequest)(nil),      // 14: kith.v1.WithdrawFriendRequest
-	(*WithdrawFriendResponse)(nil),     // 15: kith.v1.WithdrawFriendResponse
-	(*RemoveFriendRequest)(nil),        // 16: kith.v1.RemoveFriendRequest
-	(*RemoveFriendResponse)(nil),       // 17: kith.v1.RemoveFriendResponse
-	(*TagFriendRequest)(nil),           // 18: kith.v1.TagFriendRequest
-	(*TagFriendResponse)(nil),          // 19: kith.v1.TagFriendResponse
-	(*ListFriendsRequest)(nil),         // 20: kith.v1.ListFriendsRequest
-	(*ListFriendsResponse)(nil),        // 21: kith.v1.ListFriendsResponse
-	(*ListFriendRequestsRequest)(nil),  // 22: kith.v1.ListFriendRequestsRequest
-	(*ListFriendRequestsResponse)(nil), // 23: kith.v1.ListFriendRequestsResponse
-	(*ApplyFriendRulesRequest)(nil),    // 24: kith.v1.ApplyFriendRulesRequest
-	(*ApplyFriendRulesResponse)(nil),   // 25: kith.v1.ApplyFriendRulesResponse
-	(*DecideFriendRequest)(nil),        // 26: kith.v1.DecideFriendRequest
-	(*DecideFriendResponse)(nil),       // 27: kith.v1.DecideFriendResponse
-	(*SyncFriendStateRequest)(nil),     // 28: kith.v1.SyncFriendStateRequest
-	(*SyncFriendStateResponse)(nil),    // 29: kith.v1.SyncFriendStateResponse
-	(*ReviewFriendsRequest)(nil),       // 30: kith.v1.ReviewFriendsRequest
-	(*ReviewFriendsResponse)(nil),      // 31: kith.v1.ReviewFriendsResponse
-	(*ExpireFriendRequest)(nil),        // 32: kith.v1.ExpireFriendRequest
-	(*ExpireFriendResponse)(nil),       // 33: kith.v1.ExpireFriendResponse
-	(*FriendChanged)(nil),              // 34: kith.v1.FriendChanged
-	(*FriendRulesChanged)(nil),         // 35: kith.v1.FriendRulesChanged
-	(*FriendTagged)(nil),               // 36: kith.v1.FriendTagged
-	(*FriendRules)(nil),                // 37: kith.v1.FriendRules
-	(*PendingFriend)(nil),              // 38: kith.v1.PendingFriend
-	(*FriendAttempts)(nil),             // 39: kith.v1.FriendAttempts
-	(*FriendSide)(nil),                 // 40: kith.v1.FriendSide
-	(*FriendRules_Question)(nil),       // 41: kith.v1.FriendRules.Question
-	(*FriendAttempts_Attempt)(nil),     // 42: kith.v1.FriendAttempts.Attempt
-	(*Friend)(nil),                     // 43: kith.v1.Friend
+	(*AddFriendRequest)(nil),           // 3: kith.v1.AddFriendRequest
+	(*AddFriendResponse)(nil),          // 4: kith.v1.AddFriendResponse
+	(*CheckFriendRequest)(nil),         // 5: kith.v1.CheckFriendRequest
+	(*CheckFriendResponse)(nil),        // 6: kith.v1.CheckFriendResponse
+	(*FriendRulesRequest)(nil),         // 7: kith.v1.FriendRulesRequest
+	(*FriendRulesResponse)(nil),        // 8: kith.v1.FriendRulesResponse
+	(*SetFriendRulesRequest)(nil),      // 9: kith.v1.SetFriendRulesRequest
+	(*FriendQuestion)(nil),             // 10: kith.v1.FriendQuestion
+	(*SetFriendRulesResponse)(nil),     // 11: kith.v1.SetFriendRulesResponse
+	(*SendFriendRequest)(nil),          // 12: kith.v1.SendFriendRequest
+	(*SendFriendResponse)(nil),         // 13: kith.v1.SendFriendResponse
+	(*AcceptFriendRequest)(nil),        // 14: kith.v1.AcceptFriendRequest
+	(*AcceptFriendResponse)(nil),       // 15: kith.v1.AcceptFriendResponse
+	(*DeclineFriendRequest)(nil),       // 16: kith.v1.DeclineFriendRequest
+	(*DeclineFriendResponse)(nil),      // 17: kith.v1.DeclineFriendResponse
+	(*WithdrawFriendRequest)(nil),      // 18: kith.v1.WithdrawFriendRequest
+	(*WithdrawFriendResponse)(nil),     // 19: kith.v1.WithdrawFriendResponse
+	(*RemoveFriendRequest)(nil),        // 20: kith.v1.RemoveFriendRequest
+	(*RemoveFriendResponse)(nil),       // 21: kith.v1.RemoveFriendResponse
+	(*TagFriendRequest)(nil),           // 22: kith.v1.TagFriendRequest
+	(*TagFriendResponse)(nil),          // 23: kith.v1.TagFriendResponse
+	(*ListFriendsRequest)(nil),         // 24: kith.v1.ListFriendsRequest
+	(*ListFriendsResponse)(nil),        // 25: kith.v1.ListFriendsResponse
+	(*ListFriendRequestsRequest)(nil),  // 26: kith.v1.ListFriendRequestsRequest
+	(*ListFriendRequestsResponse)(nil), // 27: kith.v1.ListFriendRequestsResponse
+	(*ApplyFriendRulesRequest)(nil),    // 28: kith.v1.ApplyFriendRulesRequest
+	(*ApplyFriendRulesResponse)(nil),   // 29: kith.v1.ApplyFriendRulesResponse
+	(*DecideFriendRequest)(nil),        // 30: kith.v1.DecideFriendRequest
+	(*DecideFriendResponse)(nil),       // 31: kith.v1.DecideFriendResponse
+	(*SyncFriendStateRequest)(nil),     // 32: kith.v1.SyncFriendStateRequest
+	(*SyncFriendStateResponse)(nil),    // 33: kith.v1.SyncFriendStateResponse
+	(*ReviewFriendsRequest)(nil),       // 34: kith.v1.ReviewFriendsRequest
+	(*ReviewFriendsResponse)(nil),      // 35: kith.v1.ReviewFriendsResponse
+	(*ExpireFriendRequest)(nil),        // 36: kith.v1.ExpireFriendRequest
+	(*ExpireFriendResponse)(nil),       // 37: kith.v1.ExpireFriendResponse
+	(*FriendChanged)(nil),              // 38: kith.v1.FriendChanged
+	(*FriendRulesChanged)(nil),         // 39: kith.v1.FriendRulesChanged
+	(*FriendTagged)(nil),               // 40: kith.v1.FriendTagged
+	(*FriendRules)(nil),                // 41: kith.v1.FriendRules
+	(*PendingFriend)(nil),              // 42: kith.v1.PendingFriend
+	(*FriendAttempts)(nil),             // 43: kith.v1.FriendAttempts
+	(*FriendSide)(nil),                 // 44: kith.v1.FriendSide
+	(*FriendRules_Question)(nil),       // 45: kith.v1.FriendRules.Question
+	(*FriendAttempts_Attempt)(nil),     // 46: kith.v1.FriendAttempts.Attempt
+	(*Friend)(nil),                     // 47: kith.v1.Friend
 }
 var file_actors_feature_friends_friends_proto_depIdxs = []int32{
 	2,  // 0: kith.v1.FriendRulesResponse.rule:type_name -> kith.v1.FriendRules.Rule
 	2,  // 1: kith.v1.SetFriendRulesRequest.rule:type_name -> kith.v1.FriendRules.Rule
-	6,  // 2: kith.v1.SetFriendRulesRequest.questions:type_name -> kith.v1.FriendQuestion
-	43, // 3: kith.v1.ListFriendsResponse.friends:type_name -> kith.v1.Friend
-	38, // 4: kith.v1.ListFriendRequestsResponse.requests:type_name -> kith.v1.PendingFriend
+	10, // 2: kith.v1.SetFriendRulesRequest.questions:type_name -> kith.v1.FriendQuestion
+	47, // 3: kith.v1.ListFriendsResponse.friends:type_name -> kith.v1.Friend
+	42, // 4: kith.v1.ListFriendRequestsResponse.requests:type_name -> kith.v1.PendingFriend
 	0,  // 5: kith.v1.DecideFriendRequest.decision:type_name -> kith.v1.DecideFriendRequest.Decision
-	38, // 6: kith.v1.DecideFriendRequest.request:type_name -> kith.v1.PendingFriend
+	42, // 6: kith.v1.DecideFriendRequest.request:type_name -> kith.v1.PendingFriend
 	1,  // 7: kith.v1.SyncFriendStateRequest.state:type_name -> kith.v1.FriendChanged.State
-	38, // 8: kith.v1.SyncFriendStateRequest.request:type_name -> kith.v1.PendingFriend
+	42, // 8: kith.v1.SyncFriendStateRequest.request:type_name -> kith.v1.PendingFriend
 	1,  // 9: kith.v1.FriendChanged.state:type_name -> kith.v1.FriendChanged.State
 	2,  // 10: kith.v1.FriendRules.rule:type_name -> kith.v1.FriendRules.Rule
-	41, // 11: kith.v1.FriendRules.questions:type_name -> kith.v1.FriendRules.Question
-	42, // 12: kith.v1.FriendAttempts.attempts:type_name -> kith.v1.FriendAttempts.Attempt
-	3,  // 13: kith.v1.Friends.Rules:input_type -> kith.v1.FriendRulesRequest
-	5,  // 14: kith.v1.Friends.SetRules:input_type -> kith.v1.SetFriendRulesRequest
-	8,  // 15: kith.v1.Friends.SendRequest:input_type -> kith.v1.SendFriendRequest
-	10, // 16: kith.v1.Friends.Accept:input_type -> kith.v1.AcceptFriendRequest
-	12, // 17: kith.v1.Friends.Decline:input_type -> kith.v1.DeclineFriendRequest
-	14, // 18: kith.v1.Friends.Withdraw:input_type -> kith.v1.WithdrawFriendRequest
-	16, // 19: kith.v1.Friends.Remove:input_type -> kith.v1.RemoveFriendRequest
-	18, // 20: kith.v1.Friends.Tag:input_type -> kith.v1.TagFriendRequest
-	20, // 21: kith.v1.Friends.List:input_type -> kith.v1.ListFriendsRequest
-	22, // 22: kith.v1.Friends.Requests:input_type -> kith.v1.ListFriendRequestsRequest
-	24, // 23: kith.v1.Friends.ApplyRules:input_type -> kith.v1.ApplyFriendRulesRequest
-	26, // 24: kith.v1.Friends.Decide:input_type -> kith.v1.DecideFriendRequest
-	28, // 25: kith.v1.Friends.SyncState:input_type -> kith.v1.SyncFriendStateRequest
-	30, // 26: kith.v1.Friends.Review:input_type -> kith.v1.ReviewFriendsRequest
-	32, // 27: kith.v1.Friends.ExpireRequest:input_type -> kith.v1.ExpireFriendRequest
-	4,  // 28: kith.v1.Friends.Rules:output_type -> kith.v1.FriendRulesResponse
-	7,  // 29: kith.v1.Friends.SetRules:output_type -> kith.v1.SetFriendRulesResponse
-	9,  // 30: kith.v1.Friends.SendRequest:output_type -> kith.v1.SendFriendResponse
-	11, // 31: kith.v1.Friends.Accept:output_type -> kith.v1.AcceptFriendResponse
-	13, // 32: kith.v1.Friends.Decline:output_type -> kith.v1.DeclineFriendResponse
-	15, // 33: kith.v1.Friends.Withdraw:output_type -> kith.v1.WithdrawFriendResponse
-	17, // 34: kith.v1.Friends.Remove:output_type -> kith.v1.RemoveFriendResponse
-	19, // 35: kith.v1.Friends.Tag:output_type -> kith.v1.TagFriendResponse
-	21, // 36: kith.v1.Friends.List:output_type -> kith.v1.ListFriendsResponse
-	23, // 37: kith.v1.Friends.Requests:output_type -> kith.v1.ListFriendRequestsResponse
-	25, // 38: kith.v1.Friends.ApplyRules:output_type -> kith.v1.ApplyFriendRulesResponse
-	27, // 39: kith.v1.Friends.Decide:output_type -> kith.v1.DecideFriendResponse
-	29, // 40: kith.v1.Friends.SyncState:output_type -> kith.v1.SyncFriendStateResponse
-	31, // 41: kith.v1.Friends.Review:output_type -> kith.v1.ReviewFriendsResponse
-	33, // 42: kith.v1.Friends.ExpireRequest:output_type -> kith.v1.ExpireFriendResponse
-	28, // [28:43] is the sub-list for method output_type
-	13, // [13:28] is the sub-list for method input_type
+	45, // 11: kith.v1.FriendRules.questions:type_name -> kith.v1.FriendRules.Question
+	46, // 12: kith.v1.FriendAttempts.attempts:type_name -> kith.v1.FriendAttempts.Attempt
+	7,  // 13: kith.v1.Friends.Rules:input_type -> kith.v1.FriendRulesRequest
+	9,  // 14: kith.v1.Friends.SetRules:input_type -> kith.v1.SetFriendRulesRequest
+	12, // 15: kith.v1.Friends.SendRequest:input_type -> kith.v1.SendFriendRequest
+	14, // 16: kith.v1.Friends.Accept:input_type -> kith.v1.AcceptFriendRequest
+	16, // 17: kith.v1.Friends.Decline:input_type -> kith.v1.DeclineFriendRequest
+	18, // 18: kith.v1.Friends.Withdraw:input_type -> kith.v1.WithdrawFriendRequest
+	20, // 19: kith.v1.Friends.Remove:input_type -> kith.v1.RemoveFriendRequest
+	22, // 20: kith.v1.Friends.Tag:input_type -> kith.v1.TagFriendRequest
+	24, // 21: kith.v1.Friends.List:input_type -> kith.v1.ListFriendsRequest
+	26, // 22: kith.v1.Friends.Requests:input_type -> kith.v1.ListFriendRequestsRequest
+	3,  // 23: kith.v1.Friends.Add:input_type -> kith.v1.AddFriendRequest
+	5,  // 24: kith.v1.Friends.Check:input_type -> kith.v1.CheckFriendRequest
+	28, // 25: kith.v1.Friends.ApplyRules:input_type -> kith.v1.ApplyFriendRulesRequest
+	30, // 26: kith.v1.Friends.Decide:input_type -> kith.v1.DecideFriendRequest
+	32, // 27: kith.v1.Friends.SyncState:input_type -> kith.v1.SyncFriendStateRequest
+	34, // 28: kith.v1.Friends.Review:input_type -> kith.v1.ReviewFriendsRequest
+	36, // 29: kith.v1.Friends.ExpireRequest:input_type -> kith.v1.ExpireFriendRequest
+	8,  // 30: kith.v1.Friends.Rules:output_type -> kith.v1.FriendRulesResponse
+	11, // 31: kith.v1.Friends.SetRules:output_type -> kith.v1.SetFriendRulesResponse
+	13, // 32: kith.v1.Friends.SendRequest:output_type -> kith.v1.SendFriendResponse
+	15, // 33: kith.v1.Friends.Accept:output_type -> kith.v1.AcceptFriendResponse
+	17, // 34: kith.v1.Friends.Decline:output_type -> kith.v1.DeclineFriendResponse
+	19, // 35: kith.v1.Friends.Withdraw:output_type -> kith.v1.WithdrawFriendResponse
+	21, // 36: kith.v1.Friends.Remove:output_type -> kith.v1.RemoveFriendResponse
+	23, // 37: kith.v1.Friends.Tag:output_type -> kith.v1.TagFriendResponse
+	25, // 38: kith.v1.Friends.List:output_type -> kith.v1.ListFriendsResponse
+	27, // 39: kith.v1.Friends.Requests:output_type -> kith.v1.ListFriendRequestsResponse
+	4,  // 40: kith.v1.Friends.Add:output_type -> kith.v1.AddFriendResponse
+	6,  // 41: kith.v1.Friends.Check:output_type -> kith.v1.CheckFriendResponse
+	29, // 42: kith.v1.Friends.ApplyRules:output_type -> kith.v1.ApplyFriendRulesResponse
+	31, // 43: kith.v1.Friends.Decide:output_type -> kith.v1.DecideFriendResponse
+	33, // 44: kith.v1.Friends.SyncState:output_type -> kith.v1.SyncFriendStateResponse
+	35, // 45: kith.v1.Friends.Review:output_type -> kith.v1.ReviewFriendsResponse
+	37, // 46: kith.v1.Friends.ExpireRequest:output_type -> kith.v1.ExpireFriendResponse
+	30, // [30:47] is the sub-list for method output_type
+	13, // [13:30] is the sub-list for method input_type
 	13, // [13:13] is the sub-list for extension type_name
 	13, // [13:13] is the sub-list for extension extendee
 	0,  // [0:13] is the sub-list for field type_name
@@ -2606,7 +2845,7 @@ func file_actors_feature_friends_friends_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_friends_friends_proto_rawDesc), len(file_actors_feature_friends_friends_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   40,
+			NumMessages:   44,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -3,6 +3,42 @@
 
 package pb
 
+func (m *AddFriendRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *AddFriendRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *AddFriendRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *AddFriendRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *AddFriendRequest) CloneVT() *AddFriendRequest { return ProtoClone(m).(*AddFriendRequest) }
+
+func (m *AddFriendResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *AddFriendResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *AddFriendResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *AddFriendResponse) UnmarshalVT(b []byte) error  { return ProtoMerge(m, b) }
+func (m *AddFriendResponse) CloneVT() *AddFriendResponse { return ProtoClone(m).(*AddFriendResponse) }
+
+func (m *CheckFriendRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *CheckFriendRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *CheckFriendRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *CheckFriendRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *CheckFriendRequest) CloneVT() *CheckFriendRequest {
+	return ProtoClone(m).(*CheckFriendRequest)
+}
+
+func (m *CheckFriendResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *CheckFriendResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *CheckFriendResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *CheckFriendResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *CheckFriendResponse) CloneVT() *CheckFriendResponse {
+	return ProtoClone(m).(*CheckFriendResponse)
+}
+
 func (m *FriendRulesRequest) SizeVT() int                { return ProtoSize(m) }
 func (m *FriendRulesRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
 func (m *FriendRulesRequest) MarshalToSizedBufferVT(b []byte) (int, error) {

@@ -36,7 +36,10 @@ type CreateGroupRequest struct {
 	JoinRule      JoinRule `protobuf:"varint,7,opt,name=join_rule,json=joinRule,proto3,enum=kith.v1.JoinRule" json:"join_rule,omitempty"` // The default is INVITED.
 	// Encrypts messages end to end. It cannot be changed later. An encrypted group has at most 100 members,
 	// hides earlier messages from new members, and cannot be public.
-	Encrypted     bool `protobuf:"varint,8,opt,name=encrypted,proto3" json:"encrypted,omitempty"`
+	Encrypted     bool         `protobuf:"varint,8,opt,name=encrypted,proto3" json:"encrypted,omitempty"`
+	Details       *ChatDetails `protobuf:"bytes,9,opt,name=details,proto3" json:"details,omitempty"`
+	MaxMembers    uint32       `protobuf:"varint,10,opt,name=max_members,json=maxMembers,proto3" json:"max_members,omitempty"`    // The member limit, including the owner. Zero means `max_group_members`.
+	AddDirectly   bool         `protobuf:"varint,11,opt,name=add_directly,json=addDirectly,proto3" json:"add_directly,omitempty"` // Adds `user_ids` by the rules of Add instead of Invite. Requires a server key.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -130,6 +133,27 @@ func (x *CreateGroupRequest) GetJoinRule() JoinRule {
 func (x *CreateGroupRequest) GetEncrypted() bool {
 	if x != nil {
 		return x.Encrypted
+	}
+	return false
+}
+
+func (x *CreateGroupRequest) GetDetails() *ChatDetails {
+	if x != nil {
+		return x.Details
+	}
+	return nil
+}
+
+func (x *CreateGroupRequest) GetMaxMembers() uint32 {
+	if x != nil {
+		return x.MaxMembers
+	}
+	return 0
+}
+
+func (x *CreateGroupRequest) GetAddDirectly() bool {
+	if x != nil {
+		return x.AddDirectly
 	}
 	return false
 }
@@ -284,10 +308,13 @@ type GetGroupResponse struct {
 	Requested     bool          `protobuf:"varint,19,opt,name=requested,proto3" json:"requested,omitempty"`                              // Whether the caller has a pending join request.
 	// How long moderators can read the original text of edited or deleted messages, in milliseconds. Zero
 	// means that originals are not kept. Clients should disclose this to members.
-	OriginalsKeptMs int64  `protobuf:"varint,20,opt,name=originals_kept_ms,json=originalsKeptMs,proto3" json:"originals_kept_ms,omitempty"`
-	TribeId         uint64 `protobuf:"varint,21,opt,name=tribe_id,json=tribeId,proto3" json:"tribe_id,omitempty"`                           // The tribe that the group belongs to, or zero.
-	SlowModeSeconds uint32 `protobuf:"varint,31,opt,name=slow_mode_seconds,json=slowModeSeconds,proto3" json:"slow_mode_seconds,omitempty"` // The minimum time between a member's messages, or zero if slow mode is off.
-	Encrypted       bool   `protobuf:"varint,28,opt,name=encrypted,proto3" json:"encrypted,omitempty"`                                      // Whether messages are end-to-end encrypted.
+	OriginalsKeptMs int64        `protobuf:"varint,20,opt,name=originals_kept_ms,json=originalsKeptMs,proto3" json:"originals_kept_ms,omitempty"`
+	TribeId         uint64       `protobuf:"varint,21,opt,name=tribe_id,json=tribeId,proto3" json:"tribe_id,omitempty"`                           // The tribe that the group belongs to, or zero.
+	SlowModeSeconds uint32       `protobuf:"varint,31,opt,name=slow_mode_seconds,json=slowModeSeconds,proto3" json:"slow_mode_seconds,omitempty"` // The minimum time between a member's messages, or zero if slow mode is off.
+	Encrypted       bool         `protobuf:"varint,28,opt,name=encrypted,proto3" json:"encrypted,omitempty"`                                      // Whether messages are end-to-end encrypted.
+	Details         *ChatDetails `protobuf:"bytes,32,opt,name=details,proto3" json:"details,omitempty"`
+	MaxMembers      uint32       `protobuf:"varint,33,opt,name=max_members,json=maxMembers,proto3" json:"max_members,omitempty"` // The group's own member limit, or zero. The tenant gets the effective limit.
+	OwnerId         string       `protobuf:"bytes,34,opt,name=owner_id,json=ownerId,proto3" json:"owner_id,omitempty"`           // Set only for the tenant. Users find the owner with Members.
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -495,6 +522,27 @@ func (x *GetGroupResponse) GetEncrypted() bool {
 		return x.Encrypted
 	}
 	return false
+}
+
+func (x *GetGroupResponse) GetDetails() *ChatDetails {
+	if x != nil {
+		return x.Details
+	}
+	return nil
+}
+
+func (x *GetGroupResponse) GetMaxMembers() uint32 {
+	if x != nil {
+		return x.MaxMembers
+	}
+	return 0
+}
+
+func (x *GetGroupResponse) GetOwnerId() string {
+	if x != nil {
+		return x.OwnerId
+	}
+	return ""
 }
 
 type GroupActivityRequest struct {
@@ -791,7 +839,7 @@ type GroupMembersRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Cursor         string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`  // The cursor from the previous response. Omit it for the first page.
-	Limit          uint32                 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`   // The page size. The tenant's policy sets the default and maximum.
+	Limit          uint32                 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`   // The page size. The tenant's policy sets the default and maximum. The tenant can request 500.
 	Admins         bool                   `protobuf:"varint,4,opt,name=admins,proto3" json:"admins,omitempty"` // Returns only the owner and admins.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -1270,6 +1318,274 @@ func (x *InviteResponse) GetInvited() []string {
 	return nil
 }
 
+type AddGroupMembersRequest struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	UserIds        []string               `protobuf:"bytes,3,rep,name=user_ids,json=userIds,proto3" json:"user_ids,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *AddGroupMembersRequest) Reset() {
+	*x = AddGroupMembersRequest{}
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AddGroupMembersRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AddGroupMembersRequest) ProtoMessage() {}
+
+func (x *AddGroupMembersRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AddGroupMembersRequest.ProtoReflect.Descriptor instead.
+func (*AddGroupMembersRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *AddGroupMembersRequest) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+func (x *AddGroupMembersRequest) GetRequestId() string {
+	if x != nil {
+		return x.RequestId
+	}
+	return ""
+}
+
+func (x *AddGroupMembersRequest) GetUserIds() []string {
+	if x != nil {
+		return x.UserIds
+	}
+	return nil
+}
+
+type AddGroupMembersResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	UserIds       []string               `protobuf:"bytes,1,rep,name=user_ids,json=userIds,proto3" json:"user_ids,omitempty"` // The users who were not members before.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AddGroupMembersResponse) Reset() {
+	*x = AddGroupMembersResponse{}
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AddGroupMembersResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AddGroupMembersResponse) ProtoMessage() {}
+
+func (x *AddGroupMembersResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AddGroupMembersResponse.ProtoReflect.Descriptor instead.
+func (*AddGroupMembersResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *AddGroupMembersResponse) GetUserIds() []string {
+	if x != nil {
+		return x.UserIds
+	}
+	return nil
+}
+
+type JoinedGroupsRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // The cursor from the previous response. Omit it for the first page.
+	Limit         uint32                 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`  // The page size. The default and maximum is 100.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *JoinedGroupsRequest) Reset() {
+	*x = JoinedGroupsRequest{}
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[19]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *JoinedGroupsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*JoinedGroupsRequest) ProtoMessage() {}
+
+func (x *JoinedGroupsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[19]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use JoinedGroupsRequest.ProtoReflect.Descriptor instead.
+func (*JoinedGroupsRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{19}
+}
+
+func (x *JoinedGroupsRequest) GetUserId() string {
+	if x != nil {
+		return x.UserId
+	}
+	return ""
+}
+
+func (x *JoinedGroupsRequest) GetCursor() string {
+	if x != nil {
+		return x.Cursor
+	}
+	return ""
+}
+
+func (x *JoinedGroupsRequest) GetLimit() uint32 {
+	if x != nil {
+		return x.Limit
+	}
+	return 0
+}
+
+type JoinedGroupsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Groups        []*JoinedGroup         `protobuf:"bytes,1,rep,name=groups,proto3" json:"groups,omitempty"` // A page can be short or empty even if more follow.
+	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // The cursor for the next page. Empty on the last page.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *JoinedGroupsResponse) Reset() {
+	*x = JoinedGroupsResponse{}
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *JoinedGroupsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*JoinedGroupsResponse) ProtoMessage() {}
+
+func (x *JoinedGroupsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use JoinedGroupsResponse.ProtoReflect.Descriptor instead.
+func (*JoinedGroupsResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{20}
+}
+
+func (x *JoinedGroupsResponse) GetGroups() []*JoinedGroup {
+	if x != nil {
+		return x.Groups
+	}
+	return nil
+}
+
+func (x *JoinedGroupsResponse) GetCursor() string {
+	if x != nil {
+		return x.Cursor
+	}
+	return ""
+}
+
+type JoinedGroup struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	Name           string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *JoinedGroup) Reset() {
+	*x = JoinedGroup{}
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[21]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *JoinedGroup) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*JoinedGroup) ProtoMessage() {}
+
+func (x *JoinedGroup) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[21]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use JoinedGroup.ProtoReflect.Descriptor instead.
+func (*JoinedGroup) Descriptor() ([]byte, []int) {
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{21}
+}
+
+func (x *JoinedGroup) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+func (x *JoinedGroup) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
 // InviteAllRequest invites the members of the conversation `via`, one page per call. The caller must be a
 // member of `via`, and needs the APPROVE right there if it has more members than a single Invite call
 // accepts. Banned users are skipped.
@@ -1285,7 +1601,7 @@ type InviteAllRequest struct {
 
 func (x *InviteAllRequest) Reset() {
 	*x = InviteAllRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[17]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1297,7 +1613,7 @@ func (x *InviteAllRequest) String() string {
 func (*InviteAllRequest) ProtoMessage() {}
 
 func (x *InviteAllRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[17]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1310,7 +1626,7 @@ func (x *InviteAllRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InviteAllRequest.ProtoReflect.Descriptor instead.
 func (*InviteAllRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *InviteAllRequest) GetConversationId() uint64 {
@@ -1353,7 +1669,7 @@ type InviteAllResponse struct {
 
 func (x *InviteAllResponse) Reset() {
 	*x = InviteAllResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[18]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1365,7 +1681,7 @@ func (x *InviteAllResponse) String() string {
 func (*InviteAllResponse) ProtoMessage() {}
 
 func (x *InviteAllResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[18]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1378,7 +1694,7 @@ func (x *InviteAllResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InviteAllResponse.ProtoReflect.Descriptor instead.
 func (*InviteAllResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *InviteAllResponse) GetUserIds() []string {
@@ -1418,7 +1734,7 @@ type AddedByRequest struct {
 
 func (x *AddedByRequest) Reset() {
 	*x = AddedByRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[19]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1430,7 +1746,7 @@ func (x *AddedByRequest) String() string {
 func (*AddedByRequest) ProtoMessage() {}
 
 func (x *AddedByRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[19]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1443,7 +1759,7 @@ func (x *AddedByRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddedByRequest.ProtoReflect.Descriptor instead.
 func (*AddedByRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *AddedByRequest) GetUserId() string {
@@ -1462,7 +1778,7 @@ type AddedByResponse struct {
 
 func (x *AddedByResponse) Reset() {
 	*x = AddedByResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[20]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1474,7 +1790,7 @@ func (x *AddedByResponse) String() string {
 func (*AddedByResponse) ProtoMessage() {}
 
 func (x *AddedByResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[20]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1487,7 +1803,7 @@ func (x *AddedByResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddedByResponse.ProtoReflect.Descriptor instead.
 func (*AddedByResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *AddedByResponse) GetConversationIds() []uint64 {
@@ -1506,7 +1822,7 @@ type VoidInvitationsRequest struct {
 
 func (x *VoidInvitationsRequest) Reset() {
 	*x = VoidInvitationsRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[21]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1518,7 +1834,7 @@ func (x *VoidInvitationsRequest) String() string {
 func (*VoidInvitationsRequest) ProtoMessage() {}
 
 func (x *VoidInvitationsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[21]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1531,7 +1847,7 @@ func (x *VoidInvitationsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VoidInvitationsRequest.ProtoReflect.Descriptor instead.
 func (*VoidInvitationsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *VoidInvitationsRequest) GetAfter() uint64 {
@@ -1549,7 +1865,7 @@ type VoidInvitationsResponse struct {
 
 func (x *VoidInvitationsResponse) Reset() {
 	*x = VoidInvitationsResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[22]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1561,7 +1877,7 @@ func (x *VoidInvitationsResponse) String() string {
 func (*VoidInvitationsResponse) ProtoMessage() {}
 
 func (x *VoidInvitationsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[22]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1574,7 +1890,7 @@ func (x *VoidInvitationsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VoidInvitationsResponse.ProtoReflect.Descriptor instead.
 func (*VoidInvitationsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{27}
 }
 
 type InvitationsRequest struct {
@@ -1585,7 +1901,7 @@ type InvitationsRequest struct {
 
 func (x *InvitationsRequest) Reset() {
 	*x = InvitationsRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[23]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1597,7 +1913,7 @@ func (x *InvitationsRequest) String() string {
 func (*InvitationsRequest) ProtoMessage() {}
 
 func (x *InvitationsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[23]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1610,7 +1926,7 @@ func (x *InvitationsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvitationsRequest.ProtoReflect.Descriptor instead.
 func (*InvitationsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{28}
 }
 
 // InvitationsResponse lists the invitations, sorted by conversation ID.
@@ -1623,7 +1939,7 @@ type InvitationsResponse struct {
 
 func (x *InvitationsResponse) Reset() {
 	*x = InvitationsResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[24]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1635,7 +1951,7 @@ func (x *InvitationsResponse) String() string {
 func (*InvitationsResponse) ProtoMessage() {}
 
 func (x *InvitationsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[24]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1648,7 +1964,7 @@ func (x *InvitationsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvitationsResponse.ProtoReflect.Descriptor instead.
 func (*InvitationsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *InvitationsResponse) GetInvitations() []*Invitation {
@@ -1668,7 +1984,7 @@ type DeclineInvitationRequest struct {
 
 func (x *DeclineInvitationRequest) Reset() {
 	*x = DeclineInvitationRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[25]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1680,7 +1996,7 @@ func (x *DeclineInvitationRequest) String() string {
 func (*DeclineInvitationRequest) ProtoMessage() {}
 
 func (x *DeclineInvitationRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[25]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1693,7 +2009,7 @@ func (x *DeclineInvitationRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeclineInvitationRequest.ProtoReflect.Descriptor instead.
 func (*DeclineInvitationRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *DeclineInvitationRequest) GetConversationId() uint64 {
@@ -1718,7 +2034,7 @@ type DeclineInvitationResponse struct {
 
 func (x *DeclineInvitationResponse) Reset() {
 	*x = DeclineInvitationResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[26]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1730,7 +2046,7 @@ func (x *DeclineInvitationResponse) String() string {
 func (*DeclineInvitationResponse) ProtoMessage() {}
 
 func (x *DeclineInvitationResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[26]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1743,20 +2059,21 @@ func (x *DeclineInvitationResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeclineInvitationResponse.ProtoReflect.Descriptor instead.
 func (*DeclineInvitationResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{31}
 }
 
 type MayAddRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	Acquainted    bool                   `protobuf:"varint,2,opt,name=acquainted,proto3" json:"acquainted,omitempty"` // Whether the two users share a conversation in which they can see each other.
+	Acquainted    bool                   `protobuf:"varint,2,opt,name=acquainted,proto3" json:"acquainted,omitempty"`         // Whether the two users share a conversation in which they can see each other.
+	OwnerId       string                 `protobuf:"bytes,3,opt,name=owner_id,json=ownerId,proto3" json:"owner_id,omitempty"` // The conversation's owner. If set, the rules of Add apply instead of those of Invite.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *MayAddRequest) Reset() {
 	*x = MayAddRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[27]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1768,7 +2085,7 @@ func (x *MayAddRequest) String() string {
 func (*MayAddRequest) ProtoMessage() {}
 
 func (x *MayAddRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[27]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1781,7 +2098,7 @@ func (x *MayAddRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MayAddRequest.ProtoReflect.Descriptor instead.
 func (*MayAddRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *MayAddRequest) GetUserId() string {
@@ -1798,6 +2115,13 @@ func (x *MayAddRequest) GetAcquainted() bool {
 	return false
 }
 
+func (x *MayAddRequest) GetOwnerId() string {
+	if x != nil {
+		return x.OwnerId
+	}
+	return ""
+}
+
 type MayAddResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Yes           bool                   `protobuf:"varint,1,opt,name=yes,proto3" json:"yes,omitempty"`
@@ -1807,7 +2131,7 @@ type MayAddResponse struct {
 
 func (x *MayAddResponse) Reset() {
 	*x = MayAddResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[28]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1819,7 +2143,7 @@ func (x *MayAddResponse) String() string {
 func (*MayAddResponse) ProtoMessage() {}
 
 func (x *MayAddResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[28]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1832,7 +2156,7 @@ func (x *MayAddResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MayAddResponse.ProtoReflect.Descriptor instead.
 func (*MayAddResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *MayAddResponse) GetYes() bool {
@@ -1852,7 +2176,7 @@ type InvitedRequest struct {
 
 func (x *InvitedRequest) Reset() {
 	*x = InvitedRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[29]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1864,7 +2188,7 @@ func (x *InvitedRequest) String() string {
 func (*InvitedRequest) ProtoMessage() {}
 
 func (x *InvitedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[29]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1877,7 +2201,7 @@ func (x *InvitedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvitedRequest.ProtoReflect.Descriptor instead.
 func (*InvitedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *InvitedRequest) GetConversationId() uint64 {
@@ -1902,7 +2226,7 @@ type InvitedResponse struct {
 
 func (x *InvitedResponse) Reset() {
 	*x = InvitedResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[30]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1914,7 +2238,7 @@ func (x *InvitedResponse) String() string {
 func (*InvitedResponse) ProtoMessage() {}
 
 func (x *InvitedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[30]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1927,7 +2251,7 @@ func (x *InvitedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvitedResponse.ProtoReflect.Descriptor instead.
 func (*InvitedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{35}
 }
 
 type UninvitedRequest struct {
@@ -1940,7 +2264,7 @@ type UninvitedRequest struct {
 
 func (x *UninvitedRequest) Reset() {
 	*x = UninvitedRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[31]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1952,7 +2276,7 @@ func (x *UninvitedRequest) String() string {
 func (*UninvitedRequest) ProtoMessage() {}
 
 func (x *UninvitedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[31]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1965,7 +2289,7 @@ func (x *UninvitedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UninvitedRequest.ProtoReflect.Descriptor instead.
 func (*UninvitedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *UninvitedRequest) GetConversationId() uint64 {
@@ -1990,7 +2314,7 @@ type UninvitedResponse struct {
 
 func (x *UninvitedResponse) Reset() {
 	*x = UninvitedResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[32]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2002,7 +2326,7 @@ func (x *UninvitedResponse) String() string {
 func (*UninvitedResponse) ProtoMessage() {}
 
 func (x *UninvitedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[32]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2015,7 +2339,7 @@ func (x *UninvitedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UninvitedResponse.ProtoReflect.Descriptor instead.
 func (*UninvitedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{37}
 }
 
 type InvitationEndsRequest struct {
@@ -2027,7 +2351,7 @@ type InvitationEndsRequest struct {
 
 func (x *InvitationEndsRequest) Reset() {
 	*x = InvitationEndsRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[33]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2039,7 +2363,7 @@ func (x *InvitationEndsRequest) String() string {
 func (*InvitationEndsRequest) ProtoMessage() {}
 
 func (x *InvitationEndsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[33]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2052,7 +2376,7 @@ func (x *InvitationEndsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvitationEndsRequest.ProtoReflect.Descriptor instead.
 func (*InvitationEndsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *InvitationEndsRequest) GetUserId() string {
@@ -2070,7 +2394,7 @@ type InvitationEndsResponse struct {
 
 func (x *InvitationEndsResponse) Reset() {
 	*x = InvitationEndsResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[34]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2082,7 +2406,7 @@ func (x *InvitationEndsResponse) String() string {
 func (*InvitationEndsResponse) ProtoMessage() {}
 
 func (x *InvitationEndsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[34]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2095,7 +2419,7 @@ func (x *InvitationEndsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvitationEndsResponse.ProtoReflect.Descriptor instead.
 func (*InvitationEndsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{39}
 }
 
 type JoinRequest struct {
@@ -2109,7 +2433,7 @@ type JoinRequest struct {
 
 func (x *JoinRequest) Reset() {
 	*x = JoinRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[35]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2121,7 +2445,7 @@ func (x *JoinRequest) String() string {
 func (*JoinRequest) ProtoMessage() {}
 
 func (x *JoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[35]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2134,7 +2458,7 @@ func (x *JoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinRequest.ProtoReflect.Descriptor instead.
 func (*JoinRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *JoinRequest) GetConversationId() uint64 {
@@ -2166,7 +2490,7 @@ type JoinResponse struct {
 
 func (x *JoinResponse) Reset() {
 	*x = JoinResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[36]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2178,7 +2502,7 @@ func (x *JoinResponse) String() string {
 func (*JoinResponse) ProtoMessage() {}
 
 func (x *JoinResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[36]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2191,7 +2515,7 @@ func (x *JoinResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinResponse.ProtoReflect.Descriptor instead.
 func (*JoinResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{41}
 }
 
 type LeaveRequest struct {
@@ -2204,7 +2528,7 @@ type LeaveRequest struct {
 
 func (x *LeaveRequest) Reset() {
 	*x = LeaveRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[37]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2216,7 +2540,7 @@ func (x *LeaveRequest) String() string {
 func (*LeaveRequest) ProtoMessage() {}
 
 func (x *LeaveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[37]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2229,7 +2553,7 @@ func (x *LeaveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaveRequest.ProtoReflect.Descriptor instead.
 func (*LeaveRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{37}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *LeaveRequest) GetConversationId() uint64 {
@@ -2254,7 +2578,7 @@ type LeaveResponse struct {
 
 func (x *LeaveResponse) Reset() {
 	*x = LeaveResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[38]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2266,7 +2590,7 @@ func (x *LeaveResponse) String() string {
 func (*LeaveResponse) ProtoMessage() {}
 
 func (x *LeaveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[38]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2279,7 +2603,7 @@ func (x *LeaveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaveResponse.ProtoReflect.Descriptor instead.
 func (*LeaveResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{38}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{43}
 }
 
 // RemoveRequest removes and bans a user. The ban lasts until it expires, or until a member with the BAN
@@ -2290,18 +2614,19 @@ type RemoveRequest struct {
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	UserId         string                 `protobuf:"bytes,3,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	// When the ban expires, in Unix milliseconds. The ban is permanent if this is unset, less than 30
-	// seconds away or more than 366 days away.
+	// seconds away or more than 366 days away. The tenant can set any time.
 	Until int64 `protobuf:"varint,4,opt,name=until,proto3" json:"until,omitempty"`
 	// Also deletes all of the user's messages, asynchronously. Their reactions and votes are kept. Requires
 	// the DELETE_MESSAGES right.
 	DeleteMessages bool `protobuf:"varint,5,opt,name=delete_messages,json=deleteMessages,proto3" json:"delete_messages,omitempty"`
+	NoBan          bool `protobuf:"varint,6,opt,name=no_ban,json=noBan,proto3" json:"no_ban,omitempty"` // Removes a current member without banning them, so that they can join again.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
 
 func (x *RemoveRequest) Reset() {
 	*x = RemoveRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[39]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2313,7 +2638,7 @@ func (x *RemoveRequest) String() string {
 func (*RemoveRequest) ProtoMessage() {}
 
 func (x *RemoveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[39]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2326,7 +2651,7 @@ func (x *RemoveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveRequest.ProtoReflect.Descriptor instead.
 func (*RemoveRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{39}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *RemoveRequest) GetConversationId() uint64 {
@@ -2364,6 +2689,13 @@ func (x *RemoveRequest) GetDeleteMessages() bool {
 	return false
 }
 
+func (x *RemoveRequest) GetNoBan() bool {
+	if x != nil {
+		return x.NoBan
+	}
+	return false
+}
+
 type RemoveResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -2372,7 +2704,7 @@ type RemoveResponse struct {
 
 func (x *RemoveResponse) Reset() {
 	*x = RemoveResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[40]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2384,7 +2716,7 @@ func (x *RemoveResponse) String() string {
 func (*RemoveResponse) ProtoMessage() {}
 
 func (x *RemoveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[40]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2397,7 +2729,7 @@ func (x *RemoveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveResponse.ProtoReflect.Descriptor instead.
 func (*RemoveResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{40}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{45}
 }
 
 type BansRequest struct {
@@ -2411,7 +2743,7 @@ type BansRequest struct {
 
 func (x *BansRequest) Reset() {
 	*x = BansRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[41]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2423,7 +2755,7 @@ func (x *BansRequest) String() string {
 func (*BansRequest) ProtoMessage() {}
 
 func (x *BansRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[41]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2436,7 +2768,7 @@ func (x *BansRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BansRequest.ProtoReflect.Descriptor instead.
 func (*BansRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{41}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *BansRequest) GetConversationId() uint64 {
@@ -2470,7 +2802,7 @@ type BansResponse struct {
 
 func (x *BansResponse) Reset() {
 	*x = BansResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[42]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2482,7 +2814,7 @@ func (x *BansResponse) String() string {
 func (*BansResponse) ProtoMessage() {}
 
 func (x *BansResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[42]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2495,7 +2827,7 @@ func (x *BansResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BansResponse.ProtoReflect.Descriptor instead.
 func (*BansResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{42}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *BansResponse) GetUsers() []*BannedUser {
@@ -2524,7 +2856,7 @@ type BannedUser struct {
 
 func (x *BannedUser) Reset() {
 	*x = BannedUser{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[43]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2536,7 +2868,7 @@ func (x *BannedUser) String() string {
 func (*BannedUser) ProtoMessage() {}
 
 func (x *BannedUser) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[43]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2549,7 +2881,7 @@ func (x *BannedUser) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BannedUser.ProtoReflect.Descriptor instead.
 func (*BannedUser) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{43}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *BannedUser) GetUserId() string {
@@ -2591,7 +2923,7 @@ type UnbanRequest struct {
 
 func (x *UnbanRequest) Reset() {
 	*x = UnbanRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[44]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2603,7 +2935,7 @@ func (x *UnbanRequest) String() string {
 func (*UnbanRequest) ProtoMessage() {}
 
 func (x *UnbanRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[44]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2616,7 +2948,7 @@ func (x *UnbanRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnbanRequest.ProtoReflect.Descriptor instead.
 func (*UnbanRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{44}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *UnbanRequest) GetConversationId() uint64 {
@@ -2648,7 +2980,7 @@ type UnbanResponse struct {
 
 func (x *UnbanResponse) Reset() {
 	*x = UnbanResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[45]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2660,7 +2992,7 @@ func (x *UnbanResponse) String() string {
 func (*UnbanResponse) ProtoMessage() {}
 
 func (x *UnbanResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[45]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2673,7 +3005,7 @@ func (x *UnbanResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnbanResponse.ProtoReflect.Descriptor instead.
 func (*UnbanResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{45}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{50}
 }
 
 // SetRoleRequest promotes or demotes a member. Setting `role` to OWNER transfers ownership.
@@ -2689,7 +3021,7 @@ type SetRoleRequest struct {
 
 func (x *SetRoleRequest) Reset() {
 	*x = SetRoleRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[46]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2701,7 +3033,7 @@ func (x *SetRoleRequest) String() string {
 func (*SetRoleRequest) ProtoMessage() {}
 
 func (x *SetRoleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[46]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2714,7 +3046,7 @@ func (x *SetRoleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRoleRequest.ProtoReflect.Descriptor instead.
 func (*SetRoleRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{46}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *SetRoleRequest) GetConversationId() uint64 {
@@ -2753,7 +3085,7 @@ type SetRoleResponse struct {
 
 func (x *SetRoleResponse) Reset() {
 	*x = SetRoleResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[47]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2765,7 +3097,7 @@ func (x *SetRoleResponse) String() string {
 func (*SetRoleResponse) ProtoMessage() {}
 
 func (x *SetRoleResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[47]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2778,7 +3110,7 @@ func (x *SetRoleResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRoleResponse.ProtoReflect.Descriptor instead.
 func (*SetRoleResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{47}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{52}
 }
 
 // ChangeGroupRequest changes only the fields that are set. To change `permissions`, the caller must have
@@ -2797,14 +3129,16 @@ type ChangeGroupRequest struct {
 	WithholdNothing bool         `protobuf:"varint,8,opt,name=withhold_nothing,json=withholdNothing,proto3" json:"withhold_nothing,omitempty"` // Clears `permissions.withheld`.
 	// Groups only. The minimum time between a member's messages, up to 3,600. Zero turns off slow mode. Admins
 	// and other moderators are exempt. A message that is sent too early fails with `slow_mode_wait`.
-	SlowModeSeconds *uint32 `protobuf:"varint,31,opt,name=slow_mode_seconds,json=slowModeSeconds,proto3,oneof" json:"slow_mode_seconds,omitempty"`
+	SlowModeSeconds *uint32      `protobuf:"varint,31,opt,name=slow_mode_seconds,json=slowModeSeconds,proto3,oneof" json:"slow_mode_seconds,omitempty"`
+	Details         *ChatDetails `protobuf:"bytes,32,opt,name=details,proto3" json:"details,omitempty"`
+	MaxMembers      *uint32      `protobuf:"varint,33,opt,name=max_members,json=maxMembers,proto3,oneof" json:"max_members,omitempty"` // As in CreateGroupRequest. Lowering it removes no members.
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
 
 func (x *ChangeGroupRequest) Reset() {
 	*x = ChangeGroupRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[48]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2816,7 +3150,7 @@ func (x *ChangeGroupRequest) String() string {
 func (*ChangeGroupRequest) ProtoMessage() {}
 
 func (x *ChangeGroupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[48]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2829,7 +3163,7 @@ func (x *ChangeGroupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeGroupRequest.ProtoReflect.Descriptor instead.
 func (*ChangeGroupRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{48}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *ChangeGroupRequest) GetConversationId() uint64 {
@@ -2902,6 +3236,20 @@ func (x *ChangeGroupRequest) GetSlowModeSeconds() uint32 {
 	return 0
 }
 
+func (x *ChangeGroupRequest) GetDetails() *ChatDetails {
+	if x != nil {
+		return x.Details
+	}
+	return nil
+}
+
+func (x *ChangeGroupRequest) GetMaxMembers() uint32 {
+	if x != nil && x.MaxMembers != nil {
+		return *x.MaxMembers
+	}
+	return 0
+}
+
 type ChangeGroupResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -2910,7 +3258,7 @@ type ChangeGroupResponse struct {
 
 func (x *ChangeGroupResponse) Reset() {
 	*x = ChangeGroupResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[49]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2922,7 +3270,7 @@ func (x *ChangeGroupResponse) String() string {
 func (*ChangeGroupResponse) ProtoMessage() {}
 
 func (x *ChangeGroupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[49]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2935,7 +3283,7 @@ func (x *ChangeGroupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeGroupResponse.ProtoReflect.Descriptor instead.
 func (*ChangeGroupResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{49}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{54}
 }
 
 // DissolveRequest closes a conversation immediately and permanently. Its former members keep read access
@@ -2950,7 +3298,7 @@ type DissolveRequest struct {
 
 func (x *DissolveRequest) Reset() {
 	*x = DissolveRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[50]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2962,7 +3310,7 @@ func (x *DissolveRequest) String() string {
 func (*DissolveRequest) ProtoMessage() {}
 
 func (x *DissolveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[50]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2975,7 +3323,7 @@ func (x *DissolveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DissolveRequest.ProtoReflect.Descriptor instead.
 func (*DissolveRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{50}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *DissolveRequest) GetConversationId() uint64 {
@@ -3000,7 +3348,7 @@ type DissolveResponse struct {
 
 func (x *DissolveResponse) Reset() {
 	*x = DissolveResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[51]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3012,7 +3360,7 @@ func (x *DissolveResponse) String() string {
 func (*DissolveResponse) ProtoMessage() {}
 
 func (x *DissolveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[51]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3025,7 +3373,7 @@ func (x *DissolveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DissolveResponse.ProtoReflect.Descriptor instead.
 func (*DissolveResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{51}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{56}
 }
 
 type MemberIdsRequest struct {
@@ -3039,7 +3387,7 @@ type MemberIdsRequest struct {
 
 func (x *MemberIdsRequest) Reset() {
 	*x = MemberIdsRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[52]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3051,7 +3399,7 @@ func (x *MemberIdsRequest) String() string {
 func (*MemberIdsRequest) ProtoMessage() {}
 
 func (x *MemberIdsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[52]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3064,7 +3412,7 @@ func (x *MemberIdsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberIdsRequest.ProtoReflect.Descriptor instead.
 func (*MemberIdsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{52}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *MemberIdsRequest) GetConversationId() uint64 {
@@ -3098,7 +3446,7 @@ type MemberIdsResponse struct {
 
 func (x *MemberIdsResponse) Reset() {
 	*x = MemberIdsResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[53]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3110,7 +3458,7 @@ func (x *MemberIdsResponse) String() string {
 func (*MemberIdsResponse) ProtoMessage() {}
 
 func (x *MemberIdsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[53]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3123,7 +3471,7 @@ func (x *MemberIdsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberIdsResponse.ProtoReflect.Descriptor instead.
 func (*MemberIdsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{53}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *MemberIdsResponse) GetUserIds() []string {
@@ -3150,7 +3498,7 @@ type MembersToInviteRequest struct {
 
 func (x *MembersToInviteRequest) Reset() {
 	*x = MembersToInviteRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[54]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3162,7 +3510,7 @@ func (x *MembersToInviteRequest) String() string {
 func (*MembersToInviteRequest) ProtoMessage() {}
 
 func (x *MembersToInviteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[54]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3175,7 +3523,7 @@ func (x *MembersToInviteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MembersToInviteRequest.ProtoReflect.Descriptor instead.
 func (*MembersToInviteRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{54}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *MembersToInviteRequest) GetConversationId() uint64 {
@@ -3203,7 +3551,7 @@ type MembersToInviteResponse struct {
 
 func (x *MembersToInviteResponse) Reset() {
 	*x = MembersToInviteResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[55]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3215,7 +3563,7 @@ func (x *MembersToInviteResponse) String() string {
 func (*MembersToInviteResponse) ProtoMessage() {}
 
 func (x *MembersToInviteResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[55]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3228,7 +3576,7 @@ func (x *MembersToInviteResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MembersToInviteResponse.ProtoReflect.Descriptor instead.
 func (*MembersToInviteResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{55}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *MembersToInviteResponse) GetUserIds() []string {
@@ -3261,7 +3609,7 @@ type ReviewJoinedRequest struct {
 
 func (x *ReviewJoinedRequest) Reset() {
 	*x = ReviewJoinedRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[56]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3273,7 +3621,7 @@ func (x *ReviewJoinedRequest) String() string {
 func (*ReviewJoinedRequest) ProtoMessage() {}
 
 func (x *ReviewJoinedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[56]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3286,7 +3634,7 @@ func (x *ReviewJoinedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewJoinedRequest.ProtoReflect.Descriptor instead.
 func (*ReviewJoinedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{56}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *ReviewJoinedRequest) GetCursor() string {
@@ -3304,7 +3652,7 @@ type ReviewJoinedResponse struct {
 
 func (x *ReviewJoinedResponse) Reset() {
 	*x = ReviewJoinedResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[57]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3316,7 +3664,7 @@ func (x *ReviewJoinedResponse) String() string {
 func (*ReviewJoinedResponse) ProtoMessage() {}
 
 func (x *ReviewJoinedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[57]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3329,7 +3677,7 @@ func (x *ReviewJoinedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewJoinedResponse.ProtoReflect.Descriptor instead.
 func (*ReviewJoinedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{57}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{62}
 }
 
 type ReviewAddedRequest struct {
@@ -3341,7 +3689,7 @@ type ReviewAddedRequest struct {
 
 func (x *ReviewAddedRequest) Reset() {
 	*x = ReviewAddedRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[58]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3353,7 +3701,7 @@ func (x *ReviewAddedRequest) String() string {
 func (*ReviewAddedRequest) ProtoMessage() {}
 
 func (x *ReviewAddedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[58]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3366,7 +3714,7 @@ func (x *ReviewAddedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewAddedRequest.ProtoReflect.Descriptor instead.
 func (*ReviewAddedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{58}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *ReviewAddedRequest) GetUserId() string {
@@ -3384,7 +3732,7 @@ type ReviewAddedResponse struct {
 
 func (x *ReviewAddedResponse) Reset() {
 	*x = ReviewAddedResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[59]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3396,7 +3744,7 @@ func (x *ReviewAddedResponse) String() string {
 func (*ReviewAddedResponse) ProtoMessage() {}
 
 func (x *ReviewAddedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[59]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3409,7 +3757,7 @@ func (x *ReviewAddedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewAddedResponse.ProtoReflect.Descriptor instead.
 func (*ReviewAddedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{59}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{64}
 }
 
 type UndoAddingRequest struct {
@@ -3422,7 +3770,7 @@ type UndoAddingRequest struct {
 
 func (x *UndoAddingRequest) Reset() {
 	*x = UndoAddingRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[60]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3434,7 +3782,7 @@ func (x *UndoAddingRequest) String() string {
 func (*UndoAddingRequest) ProtoMessage() {}
 
 func (x *UndoAddingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[60]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3447,7 +3795,7 @@ func (x *UndoAddingRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoAddingRequest.ProtoReflect.Descriptor instead.
 func (*UndoAddingRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{60}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *UndoAddingRequest) GetUserId() string {
@@ -3472,7 +3820,7 @@ type UndoAddingResponse struct {
 
 func (x *UndoAddingResponse) Reset() {
 	*x = UndoAddingResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[61]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3484,7 +3832,7 @@ func (x *UndoAddingResponse) String() string {
 func (*UndoAddingResponse) ProtoMessage() {}
 
 func (x *UndoAddingResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[61]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3497,7 +3845,7 @@ func (x *UndoAddingResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoAddingResponse.ProtoReflect.Descriptor instead.
 func (*UndoAddingResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{61}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{66}
 }
 
 type RemoveMinorRequest struct {
@@ -3509,7 +3857,7 @@ type RemoveMinorRequest struct {
 
 func (x *RemoveMinorRequest) Reset() {
 	*x = RemoveMinorRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[62]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3521,7 +3869,7 @@ func (x *RemoveMinorRequest) String() string {
 func (*RemoveMinorRequest) ProtoMessage() {}
 
 func (x *RemoveMinorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[62]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3534,7 +3882,7 @@ func (x *RemoveMinorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMinorRequest.ProtoReflect.Descriptor instead.
 func (*RemoveMinorRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{62}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *RemoveMinorRequest) GetUserId() string {
@@ -3552,7 +3900,7 @@ type RemoveMinorResponse struct {
 
 func (x *RemoveMinorResponse) Reset() {
 	*x = RemoveMinorResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[63]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3564,7 +3912,7 @@ func (x *RemoveMinorResponse) String() string {
 func (*RemoveMinorResponse) ProtoMessage() {}
 
 func (x *RemoveMinorResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[63]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3577,7 +3925,7 @@ func (x *RemoveMinorResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMinorResponse.ProtoReflect.Descriptor instead.
 func (*RemoveMinorResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{63}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{68}
 }
 
 type EvictRequest struct {
@@ -3590,7 +3938,7 @@ type EvictRequest struct {
 
 func (x *EvictRequest) Reset() {
 	*x = EvictRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[64]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3602,7 +3950,7 @@ func (x *EvictRequest) String() string {
 func (*EvictRequest) ProtoMessage() {}
 
 func (x *EvictRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[64]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3615,7 +3963,7 @@ func (x *EvictRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EvictRequest.ProtoReflect.Descriptor instead.
 func (*EvictRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{64}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *EvictRequest) GetUser() uint64 {
@@ -3640,7 +3988,7 @@ type EvictResponse struct {
 
 func (x *EvictResponse) Reset() {
 	*x = EvictResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[65]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3652,7 +4000,7 @@ func (x *EvictResponse) String() string {
 func (*EvictResponse) ProtoMessage() {}
 
 func (x *EvictResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[65]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3665,7 +4013,7 @@ func (x *EvictResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EvictResponse.ProtoReflect.Descriptor instead.
 func (*EvictResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{65}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{70}
 }
 
 type DisbandRequest struct {
@@ -3676,7 +4024,7 @@ type DisbandRequest struct {
 
 func (x *DisbandRequest) Reset() {
 	*x = DisbandRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[66]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3688,7 +4036,7 @@ func (x *DisbandRequest) String() string {
 func (*DisbandRequest) ProtoMessage() {}
 
 func (x *DisbandRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[66]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3701,7 +4049,7 @@ func (x *DisbandRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DisbandRequest.ProtoReflect.Descriptor instead.
 func (*DisbandRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{66}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{71}
 }
 
 type DisbandResponse struct {
@@ -3712,7 +4060,7 @@ type DisbandResponse struct {
 
 func (x *DisbandResponse) Reset() {
 	*x = DisbandResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[67]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3724,7 +4072,7 @@ func (x *DisbandResponse) String() string {
 func (*DisbandResponse) ProtoMessage() {}
 
 func (x *DisbandResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[67]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3737,7 +4085,7 @@ func (x *DisbandResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DisbandResponse.ProtoReflect.Descriptor instead.
 func (*DisbandResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{67}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{72}
 }
 
 type DissolvePageRequest struct {
@@ -3749,7 +4097,7 @@ type DissolvePageRequest struct {
 
 func (x *DissolvePageRequest) Reset() {
 	*x = DissolvePageRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[68]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3761,7 +4109,7 @@ func (x *DissolvePageRequest) String() string {
 func (*DissolvePageRequest) ProtoMessage() {}
 
 func (x *DissolvePageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[68]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3774,7 +4122,7 @@ func (x *DissolvePageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DissolvePageRequest.ProtoReflect.Descriptor instead.
 func (*DissolvePageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{68}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *DissolvePageRequest) GetAfter() uint64 {
@@ -3792,7 +4140,7 @@ type DissolvePageResponse struct {
 
 func (x *DissolvePageResponse) Reset() {
 	*x = DissolvePageResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[69]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3804,7 +4152,7 @@ func (x *DissolvePageResponse) String() string {
 func (*DissolvePageResponse) ProtoMessage() {}
 
 func (x *DissolvePageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[69]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3817,7 +4165,7 @@ func (x *DissolvePageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DissolvePageResponse.ProtoReflect.Descriptor instead.
 func (*DissolvePageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{69}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{74}
 }
 
 // GroupCreated is the first event of a group.
@@ -3830,7 +4178,7 @@ type GroupCreated struct {
 
 func (x *GroupCreated) Reset() {
 	*x = GroupCreated{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[70]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3842,7 +4190,7 @@ func (x *GroupCreated) String() string {
 func (*GroupCreated) ProtoMessage() {}
 
 func (x *GroupCreated) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[70]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3855,7 +4203,7 @@ func (x *GroupCreated) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupCreated.ProtoReflect.Descriptor instead.
 func (*GroupCreated) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{70}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *GroupCreated) GetName() string {
@@ -3877,7 +4225,7 @@ type MemberJoined struct {
 
 func (x *MemberJoined) Reset() {
 	*x = MemberJoined{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[71]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3889,7 +4237,7 @@ func (x *MemberJoined) String() string {
 func (*MemberJoined) ProtoMessage() {}
 
 func (x *MemberJoined) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[71]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3902,7 +4250,7 @@ func (x *MemberJoined) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberJoined.ProtoReflect.Descriptor instead.
 func (*MemberJoined) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{71}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *MemberJoined) GetUserId() string {
@@ -3922,7 +4270,7 @@ type MemberLeft struct {
 
 func (x *MemberLeft) Reset() {
 	*x = MemberLeft{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[72]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3934,7 +4282,7 @@ func (x *MemberLeft) String() string {
 func (*MemberLeft) ProtoMessage() {}
 
 func (x *MemberLeft) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[72]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3947,7 +4295,7 @@ func (x *MemberLeft) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberLeft.ProtoReflect.Descriptor instead.
 func (*MemberLeft) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{72}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *MemberLeft) GetUserId() string {
@@ -3968,7 +4316,7 @@ type MemberRemoved struct {
 
 func (x *MemberRemoved) Reset() {
 	*x = MemberRemoved{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[73]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3980,7 +4328,7 @@ func (x *MemberRemoved) String() string {
 func (*MemberRemoved) ProtoMessage() {}
 
 func (x *MemberRemoved) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[73]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3993,7 +4341,7 @@ func (x *MemberRemoved) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberRemoved.ProtoReflect.Descriptor instead.
 func (*MemberRemoved) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{73}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *MemberRemoved) GetUserId() string {
@@ -4015,7 +4363,7 @@ type RoleChanged struct {
 
 func (x *RoleChanged) Reset() {
 	*x = RoleChanged{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[74]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4027,7 +4375,7 @@ func (x *RoleChanged) String() string {
 func (*RoleChanged) ProtoMessage() {}
 
 func (x *RoleChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[74]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4040,7 +4388,7 @@ func (x *RoleChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoleChanged.ProtoReflect.Descriptor instead.
 func (*RoleChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{74}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *RoleChanged) GetUserId() string {
@@ -4068,13 +4416,15 @@ type GroupChanged struct {
 	HistoryHidden   bool                   `protobuf:"varint,4,opt,name=history_hidden,json=historyHidden,proto3" json:"history_hidden,omitempty"`
 	JoinRule        JoinRule               `protobuf:"varint,5,opt,name=join_rule,json=joinRule,proto3,enum=kith.v1.JoinRule" json:"join_rule,omitempty"`
 	SlowModeSeconds uint32                 `protobuf:"varint,6,opt,name=slow_mode_seconds,json=slowModeSeconds,proto3" json:"slow_mode_seconds,omitempty"` // Zero means that slow mode is off.
+	Details         *ChatDetails           `protobuf:"bytes,10,opt,name=details,proto3" json:"details,omitempty"`
+	MaxMembers      uint32                 `protobuf:"varint,11,opt,name=max_members,json=maxMembers,proto3" json:"max_members,omitempty"`
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
 
 func (x *GroupChanged) Reset() {
 	*x = GroupChanged{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[75]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4086,7 +4436,7 @@ func (x *GroupChanged) String() string {
 func (*GroupChanged) ProtoMessage() {}
 
 func (x *GroupChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[75]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4099,7 +4449,7 @@ func (x *GroupChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupChanged.ProtoReflect.Descriptor instead.
 func (*GroupChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{75}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *GroupChanged) GetName() string {
@@ -4151,6 +4501,20 @@ func (x *GroupChanged) GetSlowModeSeconds() uint32 {
 	return 0
 }
 
+func (x *GroupChanged) GetDetails() *ChatDetails {
+	if x != nil {
+		return x.Details
+	}
+	return nil
+}
+
+func (x *GroupChanged) GetMaxMembers() uint32 {
+	if x != nil {
+		return x.MaxMembers
+	}
+	return 0
+}
+
 // GroupPhotoChanged is sent to members when the photo is set or removed. Groups.Get and Dialogs.Sync return
 // the new photo.
 type GroupPhotoChanged struct {
@@ -4161,7 +4525,7 @@ type GroupPhotoChanged struct {
 
 func (x *GroupPhotoChanged) Reset() {
 	*x = GroupPhotoChanged{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[76]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4173,7 +4537,7 @@ func (x *GroupPhotoChanged) String() string {
 func (*GroupPhotoChanged) ProtoMessage() {}
 
 func (x *GroupPhotoChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[76]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4186,7 +4550,7 @@ func (x *GroupPhotoChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupPhotoChanged.ProtoReflect.Descriptor instead.
 func (*GroupPhotoChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{76}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{81}
 }
 
 // GroupDissolved is sent to members when a conversation is dissolved. It is the conversation's last event.
@@ -4198,7 +4562,7 @@ type GroupDissolved struct {
 
 func (x *GroupDissolved) Reset() {
 	*x = GroupDissolved{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[77]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4210,7 +4574,7 @@ func (x *GroupDissolved) String() string {
 func (*GroupDissolved) ProtoMessage() {}
 
 func (x *GroupDissolved) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[77]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4223,7 +4587,7 @@ func (x *GroupDissolved) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupDissolved.ProtoReflect.Descriptor instead.
 func (*GroupDissolved) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{77}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{82}
 }
 
 // MembersJoined is sent instead of MemberJoined when several users are added at once.
@@ -4236,7 +4600,7 @@ type MembersJoined struct {
 
 func (x *MembersJoined) Reset() {
 	*x = MembersJoined{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[78]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4248,7 +4612,7 @@ func (x *MembersJoined) String() string {
 func (*MembersJoined) ProtoMessage() {}
 
 func (x *MembersJoined) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[78]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4261,7 +4625,7 @@ func (x *MembersJoined) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MembersJoined.ProtoReflect.Descriptor instead.
 func (*MembersJoined) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{78}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *MembersJoined) GetUserIds() []string {
@@ -4281,7 +4645,7 @@ type InvitationReceived struct {
 
 func (x *InvitationReceived) Reset() {
 	*x = InvitationReceived{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[79]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4293,7 +4657,7 @@ func (x *InvitationReceived) String() string {
 func (*InvitationReceived) ProtoMessage() {}
 
 func (x *InvitationReceived) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[79]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4306,7 +4670,7 @@ func (x *InvitationReceived) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvitationReceived.ProtoReflect.Descriptor instead.
 func (*InvitationReceived) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{79}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *InvitationReceived) GetInvitation() *Invitation {
@@ -4327,7 +4691,7 @@ type InvitationEnded struct {
 
 func (x *InvitationEnded) Reset() {
 	*x = InvitationEnded{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[80]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4339,7 +4703,7 @@ func (x *InvitationEnded) String() string {
 func (*InvitationEnded) ProtoMessage() {}
 
 func (x *InvitationEnded) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[80]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4352,7 +4716,7 @@ func (x *InvitationEnded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvitationEnded.ProtoReflect.Descriptor instead.
 func (*InvitationEnded) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{80}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *InvitationEnded) GetConversationId() uint64 {
@@ -4376,7 +4740,7 @@ type Ban struct {
 
 func (x *Ban) Reset() {
 	*x = Ban{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[81]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4388,7 +4752,7 @@ func (x *Ban) String() string {
 func (*Ban) ProtoMessage() {}
 
 func (x *Ban) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[81]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4401,7 +4765,7 @@ func (x *Ban) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ban.ProtoReflect.Descriptor instead.
 func (*Ban) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{81}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *Ban) GetUserId() string {
@@ -4445,7 +4809,7 @@ type InvitedPerson struct {
 
 func (x *InvitedPerson) Reset() {
 	*x = InvitedPerson{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[82]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4457,7 +4821,7 @@ func (x *InvitedPerson) String() string {
 func (*InvitedPerson) ProtoMessage() {}
 
 func (x *InvitedPerson) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[82]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4470,7 +4834,7 @@ func (x *InvitedPerson) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvitedPerson.ProtoReflect.Descriptor instead.
 func (*InvitedPerson) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{82}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *InvitedPerson) GetUserId() string {
@@ -4513,7 +4877,7 @@ type Invitation struct {
 
 func (x *Invitation) Reset() {
 	*x = Invitation{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[83]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4525,7 +4889,7 @@ func (x *Invitation) String() string {
 func (*Invitation) ProtoMessage() {}
 
 func (x *Invitation) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[83]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4538,7 +4902,7 @@ func (x *Invitation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invitation.ProtoReflect.Descriptor instead.
 func (*Invitation) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{83}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *Invitation) GetConversationId() uint64 {
@@ -4573,7 +4937,7 @@ type Adder struct {
 
 func (x *Adder) Reset() {
 	*x = Adder{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[84]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4585,7 +4949,7 @@ func (x *Adder) String() string {
 func (*Adder) ProtoMessage() {}
 
 func (x *Adder) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[84]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4598,7 +4962,7 @@ func (x *Adder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Adder.ProtoReflect.Descriptor instead.
 func (*Adder) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{84}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *Adder) GetConversationIds() []uint64 {
@@ -4626,7 +4990,7 @@ type GroupAddQuota struct {
 
 func (x *GroupAddQuota) Reset() {
 	*x = GroupAddQuota{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[85]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4638,7 +5002,7 @@ func (x *GroupAddQuota) String() string {
 func (*GroupAddQuota) ProtoMessage() {}
 
 func (x *GroupAddQuota) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[85]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4651,7 +5015,7 @@ func (x *GroupAddQuota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupAddQuota.ProtoReflect.Descriptor instead.
 func (*GroupAddQuota) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{85}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *GroupAddQuota) GetAddedUntil() int64 {
@@ -4672,7 +5036,7 @@ type ChannelInviteQuota struct {
 
 func (x *ChannelInviteQuota) Reset() {
 	*x = ChannelInviteQuota{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[86]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4684,7 +5048,7 @@ func (x *ChannelInviteQuota) String() string {
 func (*ChannelInviteQuota) ProtoMessage() {}
 
 func (x *ChannelInviteQuota) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[86]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4697,7 +5061,7 @@ func (x *ChannelInviteQuota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChannelInviteQuota.ProtoReflect.Descriptor instead.
 func (*ChannelInviteQuota) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{86}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *ChannelInviteQuota) GetCountsUntil() int64 {
@@ -4711,7 +5075,7 @@ var File_actors_feature_groups_groups_proto protoreflect.FileDescriptor
 
 const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\n" +
-	"\"actors/feature/groups/groups.proto\x12\akith.v1\x1a\"actors/conversation/activity.proto\x1a&actors/conversation/conversation.proto\x1a&actors/feature/groups/moderation.proto\x1a\x17actors/pb/options.proto\"\xdb\x02\n" +
+	"\"actors/feature/groups/groups.proto\x12\akith.v1\x1a\"actors/conversation/activity.proto\x1a&actors/conversation/conversation.proto\x1a(actors/feature/directory/directory.proto\x1a&actors/feature/groups/moderation.proto\x1a\x17actors/pb/options.proto\"\xd5\x03\n" +
 	"\x12CreateGroupRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x18\n" +
@@ -4722,7 +5086,12 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\vpermissions\x18\x05 \x01(\v2\x14.kith.v1.PermissionsR\vpermissions\x12%\n" +
 	"\x0ehistory_hidden\x18\x06 \x01(\bR\rhistoryHidden\x12.\n" +
 	"\tjoin_rule\x18\a \x01(\x0e2\x11.kith.v1.JoinRuleR\bjoinRule\x12\x1c\n" +
-	"\tencrypted\x18\b \x01(\bR\tencrypted\"\x8d\x01\n" +
+	"\tencrypted\x18\b \x01(\bR\tencrypted\x124\n" +
+	"\adetails\x18\t \x01(\v2\x14.kith.v1.ChatDetailsB\x04\xb8\xb5\x18\x01R\adetails\x12\x1f\n" +
+	"\vmax_members\x18\n" +
+	" \x01(\rR\n" +
+	"maxMembers\x12!\n" +
+	"\fadd_directly\x18\v \x01(\bR\vaddDirectly\"\x8d\x01\n" +
 	"\x13CreateGroupResponse\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x19\n" +
 	"\buser_ids\x18\x02 \x03(\tR\auserIds\x12\x18\n" +
@@ -4730,7 +5099,7 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\ainvited\x18\x04 \x03(\tR\ainvited\"N\n" +
 	"\x0fGetGroupRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
-	"\x04link\x18\x02 \x01(\tR\x04link\"\x8a\a\n" +
+	"\x04link\x18\x02 \x01(\tR\x04link\"\xf6\a\n" +
 	"\x10GetGroupResponse\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -4760,7 +5129,11 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\x11originals_kept_ms\x18\x14 \x01(\x03R\x0foriginalsKeptMs\x12\x19\n" +
 	"\btribe_id\x18\x15 \x01(\x04R\atribeId\x12*\n" +
 	"\x11slow_mode_seconds\x18\x1f \x01(\rR\x0fslowModeSeconds\x12\x1c\n" +
-	"\tencrypted\x18\x1c \x01(\bR\tencryptedJ\x04\b\r\x10\x0e\"m\n" +
+	"\tencrypted\x18\x1c \x01(\bR\tencrypted\x12.\n" +
+	"\adetails\x18  \x01(\v2\x14.kith.v1.ChatDetailsR\adetails\x12\x1f\n" +
+	"\vmax_members\x18! \x01(\rR\n" +
+	"maxMembers\x12\x19\n" +
+	"\bowner_id\x18\" \x01(\tR\aownerIdJ\x04\b\r\x10\x0e\"m\n" +
 	"\x14GroupActivityRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x14\n" +
 	"\x05after\x18\x02 \x01(\x04R\x05after\x12\x16\n" +
@@ -4814,7 +5187,24 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\x0eInviteResponse\x12\x19\n" +
 	"\buser_ids\x18\x01 \x03(\tR\auserIds\x12\x18\n" +
 	"\arefused\x18\x02 \x03(\tR\arefused\x12\x18\n" +
-	"\ainvited\x18\x03 \x03(\tR\ainvited\"\x8a\x01\n" +
+	"\ainvited\x18\x03 \x03(\tR\ainvited\"{\n" +
+	"\x16AddGroupMembersRequest\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
+	"\n" +
+	"request_id\x18\x02 \x01(\tR\trequestId\x12\x19\n" +
+	"\buser_ids\x18\x03 \x03(\tR\auserIds\"4\n" +
+	"\x17AddGroupMembersResponse\x12\x19\n" +
+	"\buser_ids\x18\x01 \x03(\tR\auserIds\"\\\n" +
+	"\x13JoinedGroupsRequest\x12\x17\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x16\n" +
+	"\x06cursor\x18\x02 \x01(\tR\x06cursor\x12\x14\n" +
+	"\x05limit\x18\x03 \x01(\rR\x05limit\"\\\n" +
+	"\x14JoinedGroupsResponse\x12,\n" +
+	"\x06groups\x18\x01 \x03(\v2\x14.kith.v1.JoinedGroupR\x06groups\x12\x16\n" +
+	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"J\n" +
+	"\vJoinedGroup\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\"\x8a\x01\n" +
 	"\x10InviteAllRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
@@ -4840,12 +5230,13 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\"\x1b\n" +
-	"\x19DeclineInvitationResponse\"H\n" +
+	"\x19DeclineInvitationResponse\"c\n" +
 	"\rMayAddRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1e\n" +
 	"\n" +
 	"acquainted\x18\x02 \x01(\bR\n" +
-	"acquainted\"\"\n" +
+	"acquainted\x12\x19\n" +
+	"\bowner_id\x18\x03 \x01(\tR\aownerId\"\"\n" +
 	"\x0eMayAddResponse\x12\x10\n" +
 	"\x03yes\x18\x01 \x01(\bR\x03yes\"R\n" +
 	"\x0eInvitedRequest\x12'\n" +
@@ -4869,14 +5260,15 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\"\x0f\n" +
-	"\rLeaveResponse\"\xaf\x01\n" +
+	"\rLeaveResponse\"\xc6\x01\n" +
 	"\rRemoveRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x17\n" +
 	"\auser_id\x18\x03 \x01(\tR\x06userId\x12\x14\n" +
 	"\x05until\x18\x04 \x01(\x03R\x05until\x12'\n" +
-	"\x0fdelete_messages\x18\x05 \x01(\bR\x0edeleteMessages\"\x10\n" +
+	"\x0fdelete_messages\x18\x05 \x01(\bR\x0edeleteMessages\x12\x15\n" +
+	"\x06no_ban\x18\x06 \x01(\bR\x05noBan\"\x10\n" +
 	"\x0eRemoveResponse\"d\n" +
 	"\vBansRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x16\n" +
@@ -4903,7 +5295,7 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x17\n" +
 	"\auser_id\x18\x03 \x01(\tR\x06userId\x12!\n" +
 	"\x04role\x18\x04 \x01(\x0e2\r.kith.v1.RoleR\x04role\"\x11\n" +
-	"\x0fSetRoleResponse\"\x88\x04\n" +
+	"\x0fSetRoleResponse\"\xf4\x04\n" +
 	"\x12ChangeGroupRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
@@ -4915,12 +5307,16 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\x0ehistory_hidden\x18\x06 \x01(\bH\x03R\rhistoryHidden\x88\x01\x01\x12.\n" +
 	"\tjoin_rule\x18\a \x01(\x0e2\x11.kith.v1.JoinRuleR\bjoinRule\x12)\n" +
 	"\x10withhold_nothing\x18\b \x01(\bR\x0fwithholdNothing\x12/\n" +
-	"\x11slow_mode_seconds\x18\x1f \x01(\rH\x04R\x0fslowModeSeconds\x88\x01\x01B\a\n" +
+	"\x11slow_mode_seconds\x18\x1f \x01(\rH\x04R\x0fslowModeSeconds\x88\x01\x01\x124\n" +
+	"\adetails\x18  \x01(\v2\x14.kith.v1.ChatDetailsB\x04\xb8\xb5\x18\x01R\adetails\x12$\n" +
+	"\vmax_members\x18! \x01(\rH\x05R\n" +
+	"maxMembers\x88\x01\x01B\a\n" +
 	"\x05_nameB\b\n" +
 	"\x06_photoB\x0f\n" +
 	"\r_announcementB\x11\n" +
 	"\x0f_history_hiddenB\x14\n" +
-	"\x12_slow_mode_seconds\"\x15\n" +
+	"\x12_slow_mode_secondsB\x0e\n" +
+	"\f_max_members\"\x15\n" +
 	"\x13ChangeGroupResponse\"Y\n" +
 	"\x0fDissolveRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
@@ -4976,7 +5372,7 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId:\f\x92\xb5\x18\b\b3\x10\x02\x18\x01 \x01\"W\n" +
 	"\vRoleChanged\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12!\n" +
-	"\x04role\x18\x02 \x01(\x0e2\r.kith.v1.RoleR\x04role:\f\x92\xb5\x18\b\b4\x10\x02\x18\x01 \x01\"\xab\x02\n" +
+	"\x04role\x18\x02 \x01(\x0e2\r.kith.v1.RoleR\x04role:\f\x92\xb5\x18\b\b4\x10\x02\x18\x01 \x01\"\xfc\x02\n" +
 	"\fGroupChanged\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1a\n" +
 	"\busername\x18\t \x01(\tR\busername\x12\"\n" +
@@ -4984,7 +5380,11 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\vpermissions\x18\x03 \x01(\v2\x14.kith.v1.PermissionsR\vpermissions\x12%\n" +
 	"\x0ehistory_hidden\x18\x04 \x01(\bR\rhistoryHidden\x12.\n" +
 	"\tjoin_rule\x18\x05 \x01(\x0e2\x11.kith.v1.JoinRuleR\bjoinRule\x12*\n" +
-	"\x11slow_mode_seconds\x18\x06 \x01(\rR\x0fslowModeSeconds:\f\x92\xb5\x18\b\b5\x10\x02\x18\x01 \x01\" \n" +
+	"\x11slow_mode_seconds\x18\x06 \x01(\rR\x0fslowModeSeconds\x12.\n" +
+	"\adetails\x18\n" +
+	" \x01(\v2\x14.kith.v1.ChatDetailsR\adetails\x12\x1f\n" +
+	"\vmax_members\x18\v \x01(\rR\n" +
+	"maxMembers:\f\x92\xb5\x18\b\b5\x10\x02\x18\x01 \x01\" \n" +
 	"\x11GroupPhotoChanged:\v\x92\xb5\x18\a\b\x80\a\x10\x02\x18\x01\"\x1e\n" +
 	"\x0eGroupDissolved:\f\x92\xb5\x18\b\b6\x10\x02\x18\x01 \x01\"8\n" +
 	"\rMembersJoined\x12\x19\n" +
@@ -5019,13 +5419,16 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\vadded_until\x18\x02 \x01(\x03R\n" +
 	"addedUntil:;\x9a\xb5\x187\b6\x1a-to limit how often you can be added to groups0\x01@\x01X\x01J\x04\b\x01\x10\x02\"\x84\x01\n" +
 	"\x12ChannelInviteQuota\x12!\n" +
-	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil:K\x9a\xb5\x18G\b7\x1a=to limit how many people a channel’s subscribers can invite0\x03@\x01X\x012\x8b+\n" +
+	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil:K\x9a\xb5\x18G\b7\x1a=to limit how many people a channel’s subscribers can invite0\x03@\x01X\x012\xa9-\n" +
 	"\x06Groups\x12R\n" +
-	"\x06Create\x12\x1b.kith.v1.CreateGroupRequest\x1a\x1c.kith.v1.CreateGroupResponse\"\r\x8a\xb5\x18\t\b\x02\x18\x01@\x01\x98\x02\x01\x12Z\n" +
+	"\x06Create\x12\x1b.kith.v1.CreateGroupRequest\x1a\x1c.kith.v1.CreateGroupResponse\"\r\x8a\xb5\x18\t\b\x02\x18\x01@\x01\x98\x02\x01\x12P\n" +
+	"\x04List\x12\x1a.kith.v1.ListGroupsRequest\x1a\x1b.kith.v1.ListGroupsResponse\"\x0f\x8a\xb5\x18\b\b\x04(\x01@\x01p\x05\x90\x02\x01\x12Z\n" +
 	"\x03Get\x12\x18.kith.v1.GetGroupRequest\x1a\x19.kith.v1.GetGroupResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12f\n" +
 	"\aMembers\x12\x1c.kith.v1.GroupMembersRequest\x1a\x1d.kith.v1.GroupMembersResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12g\n" +
 	"\bActivity\x12\x1d.kith.v1.GroupActivityRequest\x1a\x1e.kith.v1.GroupActivityResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12W\n" +
-	"\x06Invite\x12\x16.kith.v1.InviteRequest\x1a\x17.kith.v1.InviteResponse\"\x1c\x8a\xb5\x18\x18\b\x02\x12\x0fconversation_id@\x01\x98\x02\x01\x12`\n" +
+	"\x06Invite\x12\x16.kith.v1.InviteRequest\x1a\x17.kith.v1.InviteResponse\"\x1c\x8a\xb5\x18\x18\b\x02\x12\x0fconversation_id@\x01\x98\x02\x01\x12g\n" +
+	"\x03Add\x12\x1f.kith.v1.AddGroupMembersRequest\x1a .kith.v1.AddGroupMembersResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id(\x01@\x01p\x05\x12_\n" +
+	"\x06Joined\x12\x1c.kith.v1.JoinedGroupsRequest\x1a\x1d.kith.v1.JoinedGroupsResponse\"\x18\x8a\xb5\x18\x11\b\x01\x12\auser_id(\x01@\x01p\x05\x90\x02\x01\x12`\n" +
 	"\tInviteAll\x12\x19.kith.v1.InviteAllRequest\x1a\x1a.kith.v1.InviteAllResponse\"\x1c\x8a\xb5\x18\x18\b\x02\x12\x0fconversation_id@\x01\x98\x02\x01\x12N\n" +
 	"\x04Join\x12\x14.kith.v1.JoinRequest\x1a\x15.kith.v1.JoinResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12I\n" +
 	"\aAddedBy\x12\x17.kith.v1.AddedByRequest\x1a\x18.kith.v1.AddedByResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12b\n" +
@@ -5035,8 +5438,8 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\x05Leave\x12\x15.kith.v1.LeaveRequest\x1a\x16.kith.v1.LeaveResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12X\n" +
 	"\x06Remove\x12\x16.kith.v1.RemoveRequest\x1a\x17.kith.v1.RemoveResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x12S\n" +
 	"\x04Bans\x12\x14.kith.v1.BansRequest\x1a\x15.kith.v1.BansResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12U\n" +
-	"\x05Unban\x12\x15.kith.v1.UnbanRequest\x1a\x16.kith.v1.UnbanResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x12Y\n" +
-	"\aSetRole\x12\x17.kith.v1.SetRoleRequest\x1a\x18.kith.v1.SetRoleResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12e\n" +
+	"\x05Unban\x12\x15.kith.v1.UnbanRequest\x1a\x16.kith.v1.UnbanResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x12[\n" +
+	"\aSetRole\x12\x17.kith.v1.SetRoleRequest\x1a\x18.kith.v1.SetRoleResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x12e\n" +
 	"\x06Change\x12\x1b.kith.v1.ChangeGroupRequest\x1a\x1c.kith.v1.ChangeGroupResponse\" \x8a\xb5\x18\x1c\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x98\x02\x02\x12\x7f\n" +
 	"\vSetUsername\x12 .kith.v1.SetGroupUsernameRequest\x1a!.kith.v1.SetGroupUsernameResponse\"+\x8a\xb5\x18'\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x9a\x01\busername\x98\x02\x02\x12a\n" +
 	"\fUsernameLost\x12!.kith.v1.GroupUsernameLostRequest\x1a\".kith.v1.GroupUsernameLostResponse\"\n" +
@@ -5102,7 +5505,7 @@ func file_actors_feature_groups_groups_proto_rawDescGZIP() []byte {
 	return file_actors_feature_groups_groups_proto_rawDescData
 }
 
-var file_actors_feature_groups_groups_proto_msgTypes = make([]protoimpl.MessageInfo, 87)
+var file_actors_feature_groups_groups_proto_msgTypes = make([]protoimpl.MessageInfo, 92)
 var file_actors_feature_groups_groups_proto_goTypes = []any{
 	(*CreateGroupRequest)(nil),          // 0: kith.v1.CreateGroupRequest
 	(*CreateGroupResponse)(nil),         // 1: kith.v1.CreateGroupResponse
@@ -5121,274 +5524,293 @@ var file_actors_feature_groups_groups_proto_goTypes = []any{
 	(*GetGroupMembersResponse)(nil),     // 14: kith.v1.GetGroupMembersResponse
 	(*InviteRequest)(nil),               // 15: kith.v1.InviteRequest
 	(*InviteResponse)(nil),              // 16: kith.v1.InviteResponse
-	(*InviteAllRequest)(nil),            // 17: kith.v1.InviteAllRequest
-	(*InviteAllResponse)(nil),           // 18: kith.v1.InviteAllResponse
-	(*AddedByRequest)(nil),              // 19: kith.v1.AddedByRequest
-	(*AddedByResponse)(nil),             // 20: kith.v1.AddedByResponse
-	(*VoidInvitationsRequest)(nil),      // 21: kith.v1.VoidInvitationsRequest
-	(*VoidInvitationsResponse)(nil),     // 22: kith.v1.VoidInvitationsResponse
-	(*InvitationsRequest)(nil),          // 23: kith.v1.InvitationsRequest
-	(*InvitationsResponse)(nil),         // 24: kith.v1.InvitationsResponse
-	(*DeclineInvitationRequest)(nil),    // 25: kith.v1.DeclineInvitationRequest
-	(*DeclineInvitationResponse)(nil),   // 26: kith.v1.DeclineInvitationResponse
-	(*MayAddRequest)(nil),               // 27: kith.v1.MayAddRequest
-	(*MayAddResponse)(nil),              // 28: kith.v1.MayAddResponse
-	(*InvitedRequest)(nil),              // 29: kith.v1.InvitedRequest
-	(*InvitedResponse)(nil),             // 30: kith.v1.InvitedResponse
-	(*UninvitedRequest)(nil),            // 31: kith.v1.UninvitedRequest
-	(*UninvitedResponse)(nil),           // 32: kith.v1.UninvitedResponse
-	(*InvitationEndsRequest)(nil),       // 33: kith.v1.InvitationEndsRequest
-	(*InvitationEndsResponse)(nil),      // 34: kith.v1.InvitationEndsResponse
-	(*JoinRequest)(nil),                 // 35: kith.v1.JoinRequest
-	(*JoinResponse)(nil),                // 36: kith.v1.JoinResponse
-	(*LeaveRequest)(nil),                // 37: kith.v1.LeaveRequest
-	(*LeaveResponse)(nil),               // 38: kith.v1.LeaveResponse
-	(*RemoveRequest)(nil),               // 39: kith.v1.RemoveRequest
-	(*RemoveResponse)(nil),              // 40: kith.v1.RemoveResponse
-	(*BansRequest)(nil),                 // 41: kith.v1.BansRequest
-	(*BansResponse)(nil),                // 42: kith.v1.BansResponse
-	(*BannedUser)(nil),                  // 43: kith.v1.BannedUser
-	(*UnbanRequest)(nil),                // 44: kith.v1.UnbanRequest
-	(*UnbanResponse)(nil),               // 45: kith.v1.UnbanResponse
-	(*SetRoleRequest)(nil),              // 46: kith.v1.SetRoleRequest
-	(*SetRoleResponse)(nil),             // 47: kith.v1.SetRoleResponse
-	(*ChangeGroupRequest)(nil),          // 48: kith.v1.ChangeGroupRequest
-	(*ChangeGroupResponse)(nil),         // 49: kith.v1.ChangeGroupResponse
-	(*DissolveRequest)(nil),             // 50: kith.v1.DissolveRequest
-	(*DissolveResponse)(nil),            // 51: kith.v1.DissolveResponse
-	(*MemberIdsRequest)(nil),            // 52: kith.v1.MemberIdsRequest
-	(*MemberIdsResponse)(nil),           // 53: kith.v1.MemberIdsResponse
-	(*MembersToInviteRequest)(nil),      // 54: kith.v1.MembersToInviteRequest
-	(*MembersToInviteResponse)(nil),     // 55: kith.v1.MembersToInviteResponse
-	(*ReviewJoinedRequest)(nil),         // 56: kith.v1.ReviewJoinedRequest
-	(*ReviewJoinedResponse)(nil),        // 57: kith.v1.ReviewJoinedResponse
-	(*ReviewAddedRequest)(nil),          // 58: kith.v1.ReviewAddedRequest
-	(*ReviewAddedResponse)(nil),         // 59: kith.v1.ReviewAddedResponse
-	(*UndoAddingRequest)(nil),           // 60: kith.v1.UndoAddingRequest
-	(*UndoAddingResponse)(nil),          // 61: kith.v1.UndoAddingResponse
-	(*RemoveMinorRequest)(nil),          // 62: kith.v1.RemoveMinorRequest
-	(*RemoveMinorResponse)(nil),         // 63: kith.v1.RemoveMinorResponse
-	(*EvictRequest)(nil),                // 64: kith.v1.EvictRequest
-	(*EvictResponse)(nil),               // 65: kith.v1.EvictResponse
-	(*DisbandRequest)(nil),              // 66: kith.v1.DisbandRequest
-	(*DisbandResponse)(nil),             // 67: kith.v1.DisbandResponse
-	(*DissolvePageRequest)(nil),         // 68: kith.v1.DissolvePageRequest
-	(*DissolvePageResponse)(nil),        // 69: kith.v1.DissolvePageResponse
-	(*GroupCreated)(nil),                // 70: kith.v1.GroupCreated
-	(*MemberJoined)(nil),                // 71: kith.v1.MemberJoined
-	(*MemberLeft)(nil),                  // 72: kith.v1.MemberLeft
-	(*MemberRemoved)(nil),               // 73: kith.v1.MemberRemoved
-	(*RoleChanged)(nil),                 // 74: kith.v1.RoleChanged
-	(*GroupChanged)(nil),                // 75: kith.v1.GroupChanged
-	(*GroupPhotoChanged)(nil),           // 76: kith.v1.GroupPhotoChanged
-	(*GroupDissolved)(nil),              // 77: kith.v1.GroupDissolved
-	(*MembersJoined)(nil),               // 78: kith.v1.MembersJoined
-	(*InvitationReceived)(nil),          // 79: kith.v1.InvitationReceived
-	(*InvitationEnded)(nil),             // 80: kith.v1.InvitationEnded
-	(*Ban)(nil),                         // 81: kith.v1.Ban
-	(*InvitedPerson)(nil),               // 82: kith.v1.InvitedPerson
-	(*Invitation)(nil),                  // 83: kith.v1.Invitation
-	(*Adder)(nil),                       // 84: kith.v1.Adder
-	(*GroupAddQuota)(nil),               // 85: kith.v1.GroupAddQuota
-	(*ChannelInviteQuota)(nil),          // 86: kith.v1.ChannelInviteQuota
-	(*Permissions)(nil),                 // 87: kith.v1.Permissions
-	(JoinRule)(0),                       // 88: kith.v1.JoinRule
-	(Role)(0),                           // 89: kith.v1.Role
-	(Conversation_Type)(0),              // 90: kith.v1.Conversation.Type
-	(Right_Kind)(0),                     // 91: kith.v1.Right.Kind
-	(*CustomRole)(nil),                  // 92: kith.v1.CustomRole
-	(*GroupActivity)(nil),               // 93: kith.v1.GroupActivity
-	(*Restriction)(nil),                 // 94: kith.v1.Restriction
-	(Admission_How)(0),                  // 95: kith.v1.Admission.How
-	(*MemberAttribute)(nil),             // 96: kith.v1.MemberAttribute
-	(*CreateCustomRoleRequest)(nil),     // 97: kith.v1.CreateCustomRoleRequest
-	(*ChangeCustomRoleRequest)(nil),     // 98: kith.v1.ChangeCustomRoleRequest
-	(*DeleteCustomRoleRequest)(nil),     // 99: kith.v1.DeleteCustomRoleRequest
-	(*AssignRolesRequest)(nil),          // 100: kith.v1.AssignRolesRequest
-	(*SetMemberTitleRequest)(nil),       // 101: kith.v1.SetMemberTitleRequest
-	(*SetMemberAttributesRequest)(nil),  // 102: kith.v1.SetMemberAttributesRequest
-	(*RestrictMemberRequest)(nil),       // 103: kith.v1.RestrictMemberRequest
-	(*SanctionEndsRequest)(nil),         // 104: kith.v1.SanctionEndsRequest
-	(*AskToJoinRequest)(nil),            // 105: kith.v1.AskToJoinRequest
-	(*WithdrawJoinRequestRequest)(nil),  // 106: kith.v1.WithdrawJoinRequestRequest
-	(*ListJoinRequestsRequest)(nil),     // 107: kith.v1.ListJoinRequestsRequest
-	(*DecideJoinRequestRequest)(nil),    // 108: kith.v1.DecideJoinRequestRequest
-	(*OwnJoinRequestsRequest)(nil),      // 109: kith.v1.OwnJoinRequestsRequest
-	(*NoteJoinRequestRequest)(nil),      // 110: kith.v1.NoteJoinRequestRequest
-	(*EndJoinRequestsRequest)(nil),      // 111: kith.v1.EndJoinRequestsRequest
-	(*CreateInviteLinkRequest)(nil),     // 112: kith.v1.CreateInviteLinkRequest
-	(*ListInviteLinksRequest)(nil),      // 113: kith.v1.ListInviteLinksRequest
-	(*RevokeInviteLinkRequest)(nil),     // 114: kith.v1.RevokeInviteLinkRequest
-	(*AdminLogRequest)(nil),             // 115: kith.v1.AdminLogRequest
-	(*PurgeAdminLogRequest)(nil),        // 116: kith.v1.PurgeAdminLogRequest
-	(*MemberStatusesRequest)(nil),       // 117: kith.v1.MemberStatusesRequest
-	(*PendingJoinRequestRequest)(nil),   // 118: kith.v1.PendingJoinRequestRequest
-	(*CreateCustomRoleResponse)(nil),    // 119: kith.v1.CreateCustomRoleResponse
-	(*ChangeCustomRoleResponse)(nil),    // 120: kith.v1.ChangeCustomRoleResponse
-	(*DeleteCustomRoleResponse)(nil),    // 121: kith.v1.DeleteCustomRoleResponse
-	(*AssignRolesResponse)(nil),         // 122: kith.v1.AssignRolesResponse
-	(*SetMemberTitleResponse)(nil),      // 123: kith.v1.SetMemberTitleResponse
-	(*SetMemberAttributesResponse)(nil), // 124: kith.v1.SetMemberAttributesResponse
-	(*RestrictMemberResponse)(nil),      // 125: kith.v1.RestrictMemberResponse
-	(*SanctionEndsResponse)(nil),        // 126: kith.v1.SanctionEndsResponse
-	(*AskToJoinResponse)(nil),           // 127: kith.v1.AskToJoinResponse
-	(*WithdrawJoinRequestResponse)(nil), // 128: kith.v1.WithdrawJoinRequestResponse
-	(*ListJoinRequestsResponse)(nil),    // 129: kith.v1.ListJoinRequestsResponse
-	(*DecideJoinRequestResponse)(nil),   // 130: kith.v1.DecideJoinRequestResponse
-	(*OwnJoinRequestsResponse)(nil),     // 131: kith.v1.OwnJoinRequestsResponse
-	(*NoteJoinRequestResponse)(nil),     // 132: kith.v1.NoteJoinRequestResponse
-	(*EndJoinRequestsResponse)(nil),     // 133: kith.v1.EndJoinRequestsResponse
-	(*CreateInviteLinkResponse)(nil),    // 134: kith.v1.CreateInviteLinkResponse
-	(*ListInviteLinksResponse)(nil),     // 135: kith.v1.ListInviteLinksResponse
-	(*RevokeInviteLinkResponse)(nil),    // 136: kith.v1.RevokeInviteLinkResponse
-	(*AdminLogResponse)(nil),            // 137: kith.v1.AdminLogResponse
-	(*PurgeAdminLogResponse)(nil),       // 138: kith.v1.PurgeAdminLogResponse
-	(*MemberStatusesResponse)(nil),      // 139: kith.v1.MemberStatusesResponse
-	(*PendingJoinRequestResponse)(nil),  // 140: kith.v1.PendingJoinRequestResponse
+	(*AddGroupMembersRequest)(nil),      // 17: kith.v1.AddGroupMembersRequest
+	(*AddGroupMembersResponse)(nil),     // 18: kith.v1.AddGroupMembersResponse
+	(*JoinedGroupsRequest)(nil),         // 19: kith.v1.JoinedGroupsRequest
+	(*JoinedGroupsResponse)(nil),        // 20: kith.v1.JoinedGroupsResponse
+	(*JoinedGroup)(nil),                 // 21: kith.v1.JoinedGroup
+	(*InviteAllRequest)(nil),            // 22: kith.v1.InviteAllRequest
+	(*InviteAllResponse)(nil),           // 23: kith.v1.InviteAllResponse
+	(*AddedByRequest)(nil),              // 24: kith.v1.AddedByRequest
+	(*AddedByResponse)(nil),             // 25: kith.v1.AddedByResponse
+	(*VoidInvitationsRequest)(nil),      // 26: kith.v1.VoidInvitationsRequest
+	(*VoidInvitationsResponse)(nil),     // 27: kith.v1.VoidInvitationsResponse
+	(*InvitationsRequest)(nil),          // 28: kith.v1.InvitationsRequest
+	(*InvitationsResponse)(nil),         // 29: kith.v1.InvitationsResponse
+	(*DeclineInvitationRequest)(nil),    // 30: kith.v1.DeclineInvitationRequest
+	(*DeclineInvitationResponse)(nil),   // 31: kith.v1.DeclineInvitationResponse
+	(*MayAddRequest)(nil),               // 32: kith.v1.MayAddRequest
+	(*MayAddResponse)(nil),              // 33: kith.v1.MayAddResponse
+	(*InvitedRequest)(nil),              // 34: kith.v1.InvitedRequest
+	(*InvitedResponse)(nil),             // 35: kith.v1.InvitedResponse
+	(*UninvitedRequest)(nil),            // 36: kith.v1.UninvitedRequest
+	(*UninvitedResponse)(nil),           // 37: kith.v1.UninvitedResponse
+	(*InvitationEndsRequest)(nil),       // 38: kith.v1.InvitationEndsRequest
+	(*InvitationEndsResponse)(nil),      // 39: kith.v1.InvitationEndsResponse
+	(*JoinRequest)(nil),                 // 40: kith.v1.JoinRequest
+	(*JoinResponse)(nil),                // 41: kith.v1.JoinResponse
+	(*LeaveRequest)(nil),                // 42: kith.v1.LeaveRequest
+	(*LeaveResponse)(nil),               // 43: kith.v1.LeaveResponse
+	(*RemoveRequest)(nil),               // 44: kith.v1.RemoveRequest
+	(*RemoveResponse)(nil),              // 45: kith.v1.RemoveResponse
+	(*BansRequest)(nil),                 // 46: kith.v1.BansRequest
+	(*BansResponse)(nil),                // 47: kith.v1.BansResponse
+	(*BannedUser)(nil),                  // 48: kith.v1.BannedUser
+	(*UnbanRequest)(nil),                // 49: kith.v1.UnbanRequest
+	(*UnbanResponse)(nil),               // 50: kith.v1.UnbanResponse
+	(*SetRoleRequest)(nil),              // 51: kith.v1.SetRoleRequest
+	(*SetRoleResponse)(nil),             // 52: kith.v1.SetRoleResponse
+	(*ChangeGroupRequest)(nil),          // 53: kith.v1.ChangeGroupRequest
+	(*ChangeGroupResponse)(nil),         // 54: kith.v1.ChangeGroupResponse
+	(*DissolveRequest)(nil),             // 55: kith.v1.DissolveRequest
+	(*DissolveResponse)(nil),            // 56: kith.v1.DissolveResponse
+	(*MemberIdsRequest)(nil),            // 57: kith.v1.MemberIdsRequest
+	(*MemberIdsResponse)(nil),           // 58: kith.v1.MemberIdsResponse
+	(*MembersToInviteRequest)(nil),      // 59: kith.v1.MembersToInviteRequest
+	(*MembersToInviteResponse)(nil),     // 60: kith.v1.MembersToInviteResponse
+	(*ReviewJoinedRequest)(nil),         // 61: kith.v1.ReviewJoinedRequest
+	(*ReviewJoinedResponse)(nil),        // 62: kith.v1.ReviewJoinedResponse
+	(*ReviewAddedRequest)(nil),          // 63: kith.v1.ReviewAddedRequest
+	(*ReviewAddedResponse)(nil),         // 64: kith.v1.ReviewAddedResponse
+	(*UndoAddingRequest)(nil),           // 65: kith.v1.UndoAddingRequest
+	(*UndoAddingResponse)(nil),          // 66: kith.v1.UndoAddingResponse
+	(*RemoveMinorRequest)(nil),          // 67: kith.v1.RemoveMinorRequest
+	(*RemoveMinorResponse)(nil),         // 68: kith.v1.RemoveMinorResponse
+	(*EvictRequest)(nil),                // 69: kith.v1.EvictRequest
+	(*EvictResponse)(nil),               // 70: kith.v1.EvictResponse
+	(*DisbandRequest)(nil),              // 71: kith.v1.DisbandRequest
+	(*DisbandResponse)(nil),             // 72: kith.v1.DisbandResponse
+	(*DissolvePageRequest)(nil),         // 73: kith.v1.DissolvePageRequest
+	(*DissolvePageResponse)(nil),        // 74: kith.v1.DissolvePageResponse
+	(*GroupCreated)(nil),                // 75: kith.v1.GroupCreated
+	(*MemberJoined)(nil),                // 76: kith.v1.MemberJoined
+	(*MemberLeft)(nil),                  // 77: kith.v1.MemberLeft
+	(*MemberRemoved)(nil),               // 78: kith.v1.MemberRemoved
+	(*RoleChanged)(nil),                 // 79: kith.v1.RoleChanged
+	(*GroupChanged)(nil),                // 80: kith.v1.GroupChanged
+	(*GroupPhotoChanged)(nil),           // 81: kith.v1.GroupPhotoChanged
+	(*GroupDissolved)(nil),              // 82: kith.v1.GroupDissolved
+	(*MembersJoined)(nil),               // 83: kith.v1.MembersJoined
+	(*InvitationReceived)(nil),          // 84: kith.v1.InvitationReceived
+	(*InvitationEnded)(nil),             // 85: kith.v1.InvitationEnded
+	(*Ban)(nil),                         // 86: kith.v1.Ban
+	(*InvitedPerson)(nil),               // 87: kith.v1.InvitedPerson
+	(*Invitation)(nil),                  // 88: kith.v1.Invitation
+	(*Adder)(nil),                       // 89: kith.v1.Adder
+	(*GroupAddQuota)(nil),               // 90: kith.v1.GroupAddQuota
+	(*ChannelInviteQuota)(nil),          // 91: kith.v1.ChannelInviteQuota
+	(*Permissions)(nil),                 // 92: kith.v1.Permissions
+	(JoinRule)(0),                       // 93: kith.v1.JoinRule
+	(*ChatDetails)(nil),                 // 94: kith.v1.ChatDetails
+	(Role)(0),                           // 95: kith.v1.Role
+	(Conversation_Type)(0),              // 96: kith.v1.Conversation.Type
+	(Right_Kind)(0),                     // 97: kith.v1.Right.Kind
+	(*CustomRole)(nil),                  // 98: kith.v1.CustomRole
+	(*GroupActivity)(nil),               // 99: kith.v1.GroupActivity
+	(*Restriction)(nil),                 // 100: kith.v1.Restriction
+	(Admission_How)(0),                  // 101: kith.v1.Admission.How
+	(*MemberAttribute)(nil),             // 102: kith.v1.MemberAttribute
+	(*ListGroupsRequest)(nil),           // 103: kith.v1.ListGroupsRequest
+	(*CreateCustomRoleRequest)(nil),     // 104: kith.v1.CreateCustomRoleRequest
+	(*ChangeCustomRoleRequest)(nil),     // 105: kith.v1.ChangeCustomRoleRequest
+	(*DeleteCustomRoleRequest)(nil),     // 106: kith.v1.DeleteCustomRoleRequest
+	(*AssignRolesRequest)(nil),          // 107: kith.v1.AssignRolesRequest
+	(*SetMemberTitleRequest)(nil),       // 108: kith.v1.SetMemberTitleRequest
+	(*SetMemberAttributesRequest)(nil),  // 109: kith.v1.SetMemberAttributesRequest
+	(*RestrictMemberRequest)(nil),       // 110: kith.v1.RestrictMemberRequest
+	(*SanctionEndsRequest)(nil),         // 111: kith.v1.SanctionEndsRequest
+	(*AskToJoinRequest)(nil),            // 112: kith.v1.AskToJoinRequest
+	(*WithdrawJoinRequestRequest)(nil),  // 113: kith.v1.WithdrawJoinRequestRequest
+	(*ListJoinRequestsRequest)(nil),     // 114: kith.v1.ListJoinRequestsRequest
+	(*DecideJoinRequestRequest)(nil),    // 115: kith.v1.DecideJoinRequestRequest
+	(*OwnJoinRequestsRequest)(nil),      // 116: kith.v1.OwnJoinRequestsRequest
+	(*NoteJoinRequestRequest)(nil),      // 117: kith.v1.NoteJoinRequestRequest
+	(*EndJoinRequestsRequest)(nil),      // 118: kith.v1.EndJoinRequestsRequest
+	(*CreateInviteLinkRequest)(nil),     // 119: kith.v1.CreateInviteLinkRequest
+	(*ListInviteLinksRequest)(nil),      // 120: kith.v1.ListInviteLinksRequest
+	(*RevokeInviteLinkRequest)(nil),     // 121: kith.v1.RevokeInviteLinkRequest
+	(*AdminLogRequest)(nil),             // 122: kith.v1.AdminLogRequest
+	(*PurgeAdminLogRequest)(nil),        // 123: kith.v1.PurgeAdminLogRequest
+	(*MemberStatusesRequest)(nil),       // 124: kith.v1.MemberStatusesRequest
+	(*PendingJoinRequestRequest)(nil),   // 125: kith.v1.PendingJoinRequestRequest
+	(*ListGroupsResponse)(nil),          // 126: kith.v1.ListGroupsResponse
+	(*CreateCustomRoleResponse)(nil),    // 127: kith.v1.CreateCustomRoleResponse
+	(*ChangeCustomRoleResponse)(nil),    // 128: kith.v1.ChangeCustomRoleResponse
+	(*DeleteCustomRoleResponse)(nil),    // 129: kith.v1.DeleteCustomRoleResponse
+	(*AssignRolesResponse)(nil),         // 130: kith.v1.AssignRolesResponse
+	(*SetMemberTitleResponse)(nil),      // 131: kith.v1.SetMemberTitleResponse
+	(*SetMemberAttributesResponse)(nil), // 132: kith.v1.SetMemberAttributesResponse
+	(*RestrictMemberResponse)(nil),      // 133: kith.v1.RestrictMemberResponse
+	(*SanctionEndsResponse)(nil),        // 134: kith.v1.SanctionEndsResponse
+	(*AskToJoinResponse)(nil),           // 135: kith.v1.AskToJoinResponse
+	(*WithdrawJoinRequestResponse)(nil), // 136: kith.v1.WithdrawJoinRequestResponse
+	(*ListJoinRequestsResponse)(nil),    // 137: kith.v1.ListJoinRequestsResponse
+	(*DecideJoinRequestResponse)(nil),   // 138: kith.v1.DecideJoinRequestResponse
+	(*OwnJoinRequestsResponse)(nil),     // 139: kith.v1.OwnJoinRequestsResponse
+	(*NoteJoinRequestResponse)(nil),     // 140: kith.v1.NoteJoinRequestResponse
+	(*EndJoinRequestsResponse)(nil),     // 141: kith.v1.EndJoinRequestsResponse
+	(*CreateInviteLinkResponse)(nil),    // 142: kith.v1.CreateInviteLinkResponse
+	(*ListInviteLinksResponse)(nil),     // 143: kith.v1.ListInviteLinksResponse
+	(*RevokeInviteLinkResponse)(nil),    // 144: kith.v1.RevokeInviteLinkResponse
+	(*AdminLogResponse)(nil),            // 145: kith.v1.AdminLogResponse
+	(*PurgeAdminLogResponse)(nil),       // 146: kith.v1.PurgeAdminLogResponse
+	(*MemberStatusesResponse)(nil),      // 147: kith.v1.MemberStatusesResponse
+	(*PendingJoinRequestResponse)(nil),  // 148: kith.v1.PendingJoinRequestResponse
 }
 var file_actors_feature_groups_groups_proto_depIdxs = []int32{
-	87,  // 0: kith.v1.CreateGroupRequest.permissions:type_name -> kith.v1.Permissions
-	88,  // 1: kith.v1.CreateGroupRequest.join_rule:type_name -> kith.v1.JoinRule
-	87,  // 2: kith.v1.GetGroupResponse.permissions:type_name -> kith.v1.Permissions
-	88,  // 3: kith.v1.GetGroupResponse.join_rule:type_name -> kith.v1.JoinRule
-	89,  // 4: kith.v1.GetGroupResponse.role:type_name -> kith.v1.Role
-	90,  // 5: kith.v1.GetGroupResponse.type:type_name -> kith.v1.Conversation.Type
-	91,  // 6: kith.v1.GetGroupResponse.rights:type_name -> kith.v1.Right.Kind
-	92,  // 7: kith.v1.GetGroupResponse.roles:type_name -> kith.v1.CustomRole
-	12,  // 8: kith.v1.GetGroupResponse.me:type_name -> kith.v1.GroupMember
-	93,  // 9: kith.v1.GroupActivityResponse.items:type_name -> kith.v1.GroupActivity
-	12,  // 10: kith.v1.GroupMembersResponse.members:type_name -> kith.v1.GroupMember
-	89,  // 11: kith.v1.GroupMember.role:type_name -> kith.v1.Role
-	94,  // 12: kith.v1.GroupMember.restriction:type_name -> kith.v1.Restriction
-	95,  // 13: kith.v1.GroupMember.how:type_name -> kith.v1.Admission.How
-	96,  // 14: kith.v1.GroupMember.attributes:type_name -> kith.v1.MemberAttribute
-	12,  // 15: kith.v1.GetGroupMembersResponse.members:type_name -> kith.v1.GroupMember
-	83,  // 16: kith.v1.InvitationsResponse.invitations:type_name -> kith.v1.Invitation
-	43,  // 17: kith.v1.BansResponse.users:type_name -> kith.v1.BannedUser
-	89,  // 18: kith.v1.SetRoleRequest.role:type_name -> kith.v1.Role
-	87,  // 19: kith.v1.ChangeGroupRequest.permissions:type_name -> kith.v1.Permissions
-	88,  // 20: kith.v1.ChangeGroupRequest.join_rule:type_name -> kith.v1.JoinRule
-	89,  // 21: kith.v1.RoleChanged.role:type_name -> kith.v1.Role
-	87,  // 22: kith.v1.GroupChanged.permissions:type_name -> kith.v1.Permissions
-	88,  // 23: kith.v1.GroupChanged.join_rule:type_name -> kith.v1.JoinRule
-	83,  // 24: kith.v1.InvitationReceived.invitation:type_name -> kith.v1.Invitation
-	0,   // 25: kith.v1.Groups.Create:input_type -> kith.v1.CreateGroupRequest
-	2,   // 26: kith.v1.Groups.Get:input_type -> kith.v1.GetGroupRequest
-	10,  // 27: kith.v1.Groups.Members:input_type -> kith.v1.GroupMembersRequest
-	4,   // 28: kith.v1.Groups.Activity:input_type -> kith.v1.GroupActivityRequest
-	15,  // 29: kith.v1.Groups.Invite:input_type -> kith.v1.InviteRequest
-	17,  // 30: kith.v1.Groups.InviteAll:input_type -> kith.v1.InviteAllRequest
-	35,  // 31: kith.v1.Groups.Join:input_type -> kith.v1.JoinRequest
-	19,  // 32: kith.v1.Groups.AddedBy:input_type -> kith.v1.AddedByRequest
-	21,  // 33: kith.v1.Groups.VoidInvitations:input_type -> kith.v1.VoidInvitationsRequest
-	23,  // 34: kith.v1.Groups.Invitations:input_type -> kith.v1.InvitationsRequest
-	25,  // 35: kith.v1.Groups.Decline:input_type -> kith.v1.DeclineInvitationRequest
-	37,  // 36: kith.v1.Groups.Leave:input_type -> kith.v1.LeaveRequest
-	39,  // 37: kith.v1.Groups.Remove:input_type -> kith.v1.RemoveRequest
-	41,  // 38: kith.v1.Groups.Bans:input_type -> kith.v1.BansRequest
-	44,  // 39: kith.v1.Groups.Unban:input_type -> kith.v1.UnbanRequest
-	46,  // 40: kith.v1.Groups.SetRole:input_type -> kith.v1.SetRoleRequest
-	48,  // 41: kith.v1.Groups.Change:input_type -> kith.v1.ChangeGroupRequest
-	6,   // 42: kith.v1.Groups.SetUsername:input_type -> kith.v1.SetGroupUsernameRequest
-	8,   // 43: kith.v1.Groups.UsernameLost:input_type -> kith.v1.GroupUsernameLostRequest
-	50,  // 44: kith.v1.Groups.Dissolve:input_type -> kith.v1.DissolveRequest
-	13,  // 45: kith.v1.Groups.GetMembers:input_type -> kith.v1.GetGroupMembersRequest
-	97,  // 46: kith.v1.Groups.CreateRole:input_type -> kith.v1.CreateCustomRoleRequest
-	98,  // 47: kith.v1.Groups.ChangeRole:input_type -> kith.v1.ChangeCustomRoleRequest
-	99,  // 48: kith.v1.Groups.DeleteRole:input_type -> kith.v1.DeleteCustomRoleRequest
-	100, // 49: kith.v1.Groups.AssignRoles:input_type -> kith.v1.AssignRolesRequest
-	101, // 50: kith.v1.Groups.SetTitle:input_type -> kith.v1.SetMemberTitleRequest
-	102, // 51: kith.v1.Groups.SetAttributes:input_type -> kith.v1.SetMemberAttributesRequest
-	103, // 52: kith.v1.Groups.Restrict:input_type -> kith.v1.RestrictMemberRequest
-	104, // 53: kith.v1.Groups.SanctionEnds:input_type -> kith.v1.SanctionEndsRequest
-	105, // 54: kith.v1.Groups.AskToJoin:input_type -> kith.v1.AskToJoinRequest
-	106, // 55: kith.v1.Groups.WithdrawRequest:input_type -> kith.v1.WithdrawJoinRequestRequest
-	107, // 56: kith.v1.Groups.Requests:input_type -> kith.v1.ListJoinRequestsRequest
-	108, // 57: kith.v1.Groups.Decide:input_type -> kith.v1.DecideJoinRequestRequest
-	109, // 58: kith.v1.Groups.OwnRequests:input_type -> kith.v1.OwnJoinRequestsRequest
-	110, // 59: kith.v1.Groups.NoteRequest:input_type -> kith.v1.NoteJoinRequestRequest
-	111, // 60: kith.v1.Groups.EndRequests:input_type -> kith.v1.EndJoinRequestsRequest
-	112, // 61: kith.v1.Groups.CreateLink:input_type -> kith.v1.CreateInviteLinkRequest
-	113, // 62: kith.v1.Groups.Links:input_type -> kith.v1.ListInviteLinksRequest
-	114, // 63: kith.v1.Groups.RevokeLink:input_type -> kith.v1.RevokeInviteLinkRequest
-	115, // 64: kith.v1.Groups.AdminLog:input_type -> kith.v1.AdminLogRequest
-	116, // 65: kith.v1.Groups.PurgeLog:input_type -> kith.v1.PurgeAdminLogRequest
-	54,  // 66: kith.v1.Groups.MembersToInvite:input_type -> kith.v1.MembersToInviteRequest
-	52,  // 67: kith.v1.Groups.MemberIds:input_type -> kith.v1.MemberIdsRequest
-	117, // 68: kith.v1.Groups.MemberStatuses:input_type -> kith.v1.MemberStatusesRequest
-	118, // 69: kith.v1.Groups.PendingRequest:input_type -> kith.v1.PendingJoinRequestRequest
-	27,  // 70: kith.v1.Groups.MayAdd:input_type -> kith.v1.MayAddRequest
-	29,  // 71: kith.v1.Groups.Invited:input_type -> kith.v1.InvitedRequest
-	31,  // 72: kith.v1.Groups.Uninvited:input_type -> kith.v1.UninvitedRequest
-	33,  // 73: kith.v1.Groups.InvitationEnds:input_type -> kith.v1.InvitationEndsRequest
-	56,  // 74: kith.v1.Groups.ReviewJoined:input_type -> kith.v1.ReviewJoinedRequest
-	58,  // 75: kith.v1.Groups.ReviewAdded:input_type -> kith.v1.ReviewAddedRequest
-	60,  // 76: kith.v1.Groups.UndoAdding:input_type -> kith.v1.UndoAddingRequest
-	62,  // 77: kith.v1.Groups.RemoveMinor:input_type -> kith.v1.RemoveMinorRequest
-	64,  // 78: kith.v1.Groups.Evict:input_type -> kith.v1.EvictRequest
-	66,  // 79: kith.v1.Groups.Disband:input_type -> kith.v1.DisbandRequest
-	68,  // 80: kith.v1.Groups.DissolvePage:input_type -> kith.v1.DissolvePageRequest
-	1,   // 81: kith.v1.Groups.Create:output_type -> kith.v1.CreateGroupResponse
-	3,   // 82: kith.v1.Groups.Get:output_type -> kith.v1.GetGroupResponse
-	11,  // 83: kith.v1.Groups.Members:output_type -> kith.v1.GroupMembersResponse
-	5,   // 84: kith.v1.Groups.Activity:output_type -> kith.v1.GroupActivityResponse
-	16,  // 85: kith.v1.Groups.Invite:output_type -> kith.v1.InviteResponse
-	18,  // 86: kith.v1.Groups.InviteAll:output_type -> kith.v1.InviteAllResponse
-	36,  // 87: kith.v1.Groups.Join:output_type -> kith.v1.JoinResponse
-	20,  // 88: kith.v1.Groups.AddedBy:output_type -> kith.v1.AddedByResponse
-	22,  // 89: kith.v1.Groups.VoidInvitations:output_type -> kith.v1.VoidInvitationsResponse
-	24,  // 90: kith.v1.Groups.Invitations:output_type -> kith.v1.InvitationsResponse
-	26,  // 91: kith.v1.Groups.Decline:output_type -> kith.v1.DeclineInvitationResponse
-	38,  // 92: kith.v1.Groups.Leave:output_type -> kith.v1.LeaveResponse
-	40,  // 93: kith.v1.Groups.Remove:output_type -> kith.v1.RemoveResponse
-	42,  // 94: kith.v1.Groups.Bans:output_type -> kith.v1.BansResponse
-	45,  // 95: kith.v1.Groups.Unban:output_type -> kith.v1.UnbanResponse
-	47,  // 96: kith.v1.Groups.SetRole:output_type -> kith.v1.SetRoleResponse
-	49,  // 97: kith.v1.Groups.Change:output_type -> kith.v1.ChangeGroupResponse
-	7,   // 98: kith.v1.Groups.SetUsername:output_type -> kith.v1.SetGroupUsernameResponse
-	9,   // 99: kith.v1.Groups.UsernameLost:output_type -> kith.v1.GroupUsernameLostResponse
-	51,  // 100: kith.v1.Groups.Dissolve:output_type -> kith.v1.DissolveResponse
-	14,  // 101: kith.v1.Groups.GetMembers:output_type -> kith.v1.GetGroupMembersResponse
-	119, // 102: kith.v1.Groups.CreateRole:output_type -> kith.v1.CreateCustomRoleResponse
-	120, // 103: kith.v1.Groups.ChangeRole:output_type -> kith.v1.ChangeCustomRoleResponse
-	121, // 104: kith.v1.Groups.DeleteRole:output_type -> kith.v1.DeleteCustomRoleResponse
-	122, // 105: kith.v1.Groups.AssignRoles:output_type -> kith.v1.AssignRolesResponse
-	123, // 106: kith.v1.Groups.SetTitle:output_type -> kith.v1.SetMemberTitleResponse
-	124, // 107: kith.v1.Groups.SetAttributes:output_type -> kith.v1.SetMemberAttributesResponse
-	125, // 108: kith.v1.Groups.Restrict:output_type -> kith.v1.RestrictMemberResponse
-	126, // 109: kith.v1.Groups.SanctionEnds:output_type -> kith.v1.SanctionEndsResponse
-	127, // 110: kith.v1.Groups.AskToJoin:output_type -> kith.v1.AskToJoinResponse
-	128, // 111: kith.v1.Groups.WithdrawRequest:output_type -> kith.v1.WithdrawJoinRequestResponse
-	129, // 112: kith.v1.Groups.Requests:output_type -> kith.v1.ListJoinRequestsResponse
-	130, // 113: kith.v1.Groups.Decide:output_type -> kith.v1.DecideJoinRequestResponse
-	131, // 114: kith.v1.Groups.OwnRequests:output_type -> kith.v1.OwnJoinRequestsResponse
-	132, // 115: kith.v1.Groups.NoteRequest:output_type -> kith.v1.NoteJoinRequestResponse
-	133, // 116: kith.v1.Groups.EndRequests:output_type -> kith.v1.EndJoinRequestsResponse
-	134, // 117: kith.v1.Groups.CreateLink:output_type -> kith.v1.CreateInviteLinkResponse
-	135, // 118: kith.v1.Groups.Links:output_type -> kith.v1.ListInviteLinksResponse
-	136, // 119: kith.v1.Groups.RevokeLink:output_type -> kith.v1.RevokeInviteLinkResponse
-	137, // 120: kith.v1.Groups.AdminLog:output_type -> kith.v1.AdminLogResponse
-	138, // 121: kith.v1.Groups.PurgeLog:output_type -> kith.v1.PurgeAdminLogResponse
-	55,  // 122: kith.v1.Groups.MembersToInvite:output_type -> kith.v1.MembersToInviteResponse
-	53,  // 123: kith.v1.Groups.MemberIds:output_type -> kith.v1.MemberIdsResponse
-	139, // 124: kith.v1.Groups.MemberStatuses:output_type -> kith.v1.MemberStatusesResponse
-	140, // 125: kith.v1.Groups.PendingRequest:output_type -> kith.v1.PendingJoinRequestResponse
-	28,  // 126: kith.v1.Groups.MayAdd:output_type -> kith.v1.MayAddResponse
-	30,  // 127: kith.v1.Groups.Invited:output_type -> kith.v1.InvitedResponse
-	32,  // 128: kith.v1.Groups.Uninvited:output_type -> kith.v1.UninvitedResponse
-	34,  // 129: kith.v1.Groups.InvitationEnds:output_type -> kith.v1.InvitationEndsResponse
-	57,  // 130: kith.v1.Groups.ReviewJoined:output_type -> kith.v1.ReviewJoinedResponse
-	59,  // 131: kith.v1.Groups.ReviewAdded:output_type -> kith.v1.ReviewAddedResponse
-	61,  // 132: kith.v1.Groups.UndoAdding:output_type -> kith.v1.UndoAddingResponse
-	63,  // 133: kith.v1.Groups.RemoveMinor:output_type -> kith.v1.RemoveMinorResponse
-	65,  // 134: kith.v1.Groups.Evict:output_type -> kith.v1.EvictResponse
-	67,  // 135: kith.v1.Groups.Disband:output_type -> kith.v1.DisbandResponse
-	69,  // 136: kith.v1.Groups.DissolvePage:output_type -> kith.v1.DissolvePageResponse
-	81,  // [81:137] is the sub-list for method output_type
-	25,  // [25:81] is the sub-list for method input_type
-	25,  // [25:25] is the sub-list for extension type_name
-	25,  // [25:25] is the sub-list for extension extendee
-	0,   // [0:25] is the sub-list for field type_name
+	92,  // 0: kith.v1.CreateGroupRequest.permissions:type_name -> kith.v1.Permissions
+	93,  // 1: kith.v1.CreateGroupRequest.join_rule:type_name -> kith.v1.JoinRule
+	94,  // 2: kith.v1.CreateGroupRequest.details:type_name -> kith.v1.ChatDetails
+	92,  // 3: kith.v1.GetGroupResponse.permissions:type_name -> kith.v1.Permissions
+	93,  // 4: kith.v1.GetGroupResponse.join_rule:type_name -> kith.v1.JoinRule
+	95,  // 5: kith.v1.GetGroupResponse.role:type_name -> kith.v1.Role
+	96,  // 6: kith.v1.GetGroupResponse.type:type_name -> kith.v1.Conversation.Type
+	97,  // 7: kith.v1.GetGroupResponse.rights:type_name -> kith.v1.Right.Kind
+	98,  // 8: kith.v1.GetGroupResponse.roles:type_name -> kith.v1.CustomRole
+	12,  // 9: kith.v1.GetGroupResponse.me:type_name -> kith.v1.GroupMember
+	94,  // 10: kith.v1.GetGroupResponse.details:type_name -> kith.v1.ChatDetails
+	99,  // 11: kith.v1.GroupActivityResponse.items:type_name -> kith.v1.GroupActivity
+	12,  // 12: kith.v1.GroupMembersResponse.members:type_name -> kith.v1.GroupMember
+	95,  // 13: kith.v1.GroupMember.role:type_name -> kith.v1.Role
+	100, // 14: kith.v1.GroupMember.restriction:type_name -> kith.v1.Restriction
+	101, // 15: kith.v1.GroupMember.how:type_name -> kith.v1.Admission.How
+	102, // 16: kith.v1.GroupMember.attributes:type_name -> kith.v1.MemberAttribute
+	12,  // 17: kith.v1.GetGroupMembersResponse.members:type_name -> kith.v1.GroupMember
+	21,  // 18: kith.v1.JoinedGroupsResponse.groups:type_name -> kith.v1.JoinedGroup
+	88,  // 19: kith.v1.InvitationsResponse.invitations:type_name -> kith.v1.Invitation
+	48,  // 20: kith.v1.BansResponse.users:type_name -> kith.v1.BannedUser
+	95,  // 21: kith.v1.SetRoleRequest.role:type_name -> kith.v1.Role
+	92,  // 22: kith.v1.ChangeGroupRequest.permissions:type_name -> kith.v1.Permissions
+	93,  // 23: kith.v1.ChangeGroupRequest.join_rule:type_name -> kith.v1.JoinRule
+	94,  // 24: kith.v1.ChangeGroupRequest.details:type_name -> kith.v1.ChatDetails
+	95,  // 25: kith.v1.RoleChanged.role:type_name -> kith.v1.Role
+	92,  // 26: kith.v1.GroupChanged.permissions:type_name -> kith.v1.Permissions
+	93,  // 27: kith.v1.GroupChanged.join_rule:type_name -> kith.v1.JoinRule
+	94,  // 28: kith.v1.GroupChanged.details:type_name -> kith.v1.ChatDetails
+	88,  // 29: kith.v1.InvitationReceived.invitation:type_name -> kith.v1.Invitation
+	0,   // 30: kith.v1.Groups.Create:input_type -> kith.v1.CreateGroupRequest
+	103, // 31: kith.v1.Groups.List:input_type -> kith.v1.ListGroupsRequest
+	2,   // 32: kith.v1.Groups.Get:input_type -> kith.v1.GetGroupRequest
+	10,  // 33: kith.v1.Groups.Members:input_type -> kith.v1.GroupMembersRequest
+	4,   // 34: kith.v1.Groups.Activity:input_type -> kith.v1.GroupActivityRequest
+	15,  // 35: kith.v1.Groups.Invite:input_type -> kith.v1.InviteRequest
+	17,  // 36: kith.v1.Groups.Add:input_type -> kith.v1.AddGroupMembersRequest
+	19,  // 37: kith.v1.Groups.Joined:input_type -> kith.v1.JoinedGroupsRequest
+	22,  // 38: kith.v1.Groups.InviteAll:input_type -> kith.v1.InviteAllRequest
+	40,  // 39: kith.v1.Groups.Join:input_type -> kith.v1.JoinRequest
+	24,  // 40: kith.v1.Groups.AddedBy:input_type -> kith.v1.AddedByRequest
+	26,  // 41: kith.v1.Groups.VoidInvitations:input_type -> kith.v1.VoidInvitationsRequest
+	28,  // 42: kith.v1.Groups.Invitations:input_type -> kith.v1.InvitationsRequest
+	30,  // 43: kith.v1.Groups.Decline:input_type -> kith.v1.DeclineInvitationRequest
+	42,  // 44: kith.v1.Groups.Leave:input_type -> kith.v1.LeaveRequest
+	44,  // 45: kith.v1.Groups.Remove:input_type -> kith.v1.RemoveRequest
+	46,  // 46: kith.v1.Groups.Bans:input_type -> kith.v1.BansRequest
+	49,  // 47: kith.v1.Groups.Unban:input_type -> kith.v1.UnbanRequest
+	51,  // 48: kith.v1.Groups.SetRole:input_type -> kith.v1.SetRoleRequest
+	53,  // 49: kith.v1.Groups.Change:input_type -> kith.v1.ChangeGroupRequest
+	6,   // 50: kith.v1.Groups.SetUsername:input_type -> kith.v1.SetGroupUsernameRequest
+	8,   // 51: kith.v1.Groups.UsernameLost:input_type -> kith.v1.GroupUsernameLostRequest
+	55,  // 52: kith.v1.Groups.Dissolve:input_type -> kith.v1.DissolveRequest
+	13,  // 53: kith.v1.Groups.GetMembers:input_type -> kith.v1.GetGroupMembersRequest
+	104, // 54: kith.v1.Groups.CreateRole:input_type -> kith.v1.CreateCustomRoleRequest
+	105, // 55: kith.v1.Groups.ChangeRole:input_type -> kith.v1.ChangeCustomRoleRequest
+	106, // 56: kith.v1.Groups.DeleteRole:input_type -> kith.v1.DeleteCustomRoleRequest
+	107, // 57: kith.v1.Groups.AssignRoles:input_type -> kith.v1.AssignRolesRequest
+	108, // 58: kith.v1.Groups.SetTitle:input_type -> kith.v1.SetMemberTitleRequest
+	109, // 59: kith.v1.Groups.SetAttributes:input_type -> kith.v1.SetMemberAttributesRequest
+	110, // 60: kith.v1.Groups.Restrict:input_type -> kith.v1.RestrictMemberRequest
+	111, // 61: kith.v1.Groups.SanctionEnds:input_type -> kith.v1.SanctionEndsRequest
+	112, // 62: kith.v1.Groups.AskToJoin:input_type -> kith.v1.AskToJoinRequest
+	113, // 63: kith.v1.Groups.WithdrawRequest:input_type -> kith.v1.WithdrawJoinRequestRequest
+	114, // 64: kith.v1.Groups.Requests:input_type -> kith.v1.ListJoinRequestsRequest
+	115, // 65: kith.v1.Groups.Decide:input_type -> kith.v1.DecideJoinRequestRequest
+	116, // 66: kith.v1.Groups.OwnRequests:input_type -> kith.v1.OwnJoinRequestsRequest
+	117, // 67: kith.v1.Groups.NoteRequest:input_type -> kith.v1.NoteJoinRequestRequest
+	118, // 68: kith.v1.Groups.EndRequests:input_type -> kith.v1.EndJoinRequestsRequest
+	119, // 69: kith.v1.Groups.CreateLink:input_type -> kith.v1.CreateInviteLinkRequest
+	120, // 70: kith.v1.Groups.Links:input_type -> kith.v1.ListInviteLinksRequest
+	121, // 71: kith.v1.Groups.RevokeLink:input_type -> kith.v1.RevokeInviteLinkRequest
+	122, // 72: kith.v1.Groups.AdminLog:input_type -> kith.v1.AdminLogRequest
+	123, // 73: kith.v1.Groups.PurgeLog:input_type -> kith.v1.PurgeAdminLogRequest
+	59,  // 74: kith.v1.Groups.MembersToInvite:input_type -> kith.v1.MembersToInviteRequest
+	57,  // 75: kith.v1.Groups.MemberIds:input_type -> kith.v1.MemberIdsRequest
+	124, // 76: kith.v1.Groups.MemberStatuses:input_type -> kith.v1.MemberStatusesRequest
+	125, // 77: kith.v1.Groups.PendingRequest:input_type -> kith.v1.PendingJoinRequestRequest
+	32,  // 78: kith.v1.Groups.MayAdd:input_type -> kith.v1.MayAddRequest
+	34,  // 79: kith.v1.Groups.Invited:input_type -> kith.v1.InvitedRequest
+	36,  // 80: kith.v1.Groups.Uninvited:input_type -> kith.v1.UninvitedRequest
+	38,  // 81: kith.v1.Groups.InvitationEnds:input_type -> kith.v1.InvitationEndsRequest
+	61,  // 82: kith.v1.Groups.ReviewJoined:input_type -> kith.v1.ReviewJoinedRequest
+	63,  // 83: kith.v1.Groups.ReviewAdded:input_type -> kith.v1.ReviewAddedRequest
+	65,  // 84: kith.v1.Groups.UndoAdding:input_type -> kith.v1.UndoAddingRequest
+	67,  // 85: kith.v1.Groups.RemoveMinor:input_type -> kith.v1.RemoveMinorRequest
+	69,  // 86: kith.v1.Groups.Evict:input_type -> kith.v1.EvictRequest
+	71,  // 87: kith.v1.Groups.Disband:input_type -> kith.v1.DisbandRequest
+	73,  // 88: kith.v1.Groups.DissolvePage:input_type -> kith.v1.DissolvePageRequest
+	1,   // 89: kith.v1.Groups.Create:output_type -> kith.v1.CreateGroupResponse
+	126, // 90: kith.v1.Groups.List:output_type -> kith.v1.ListGroupsResponse
+	3,   // 91: kith.v1.Groups.Get:output_type -> kith.v1.GetGroupResponse
+	11,  // 92: kith.v1.Groups.Members:output_type -> kith.v1.GroupMembersResponse
+	5,   // 93: kith.v1.Groups.Activity:output_type -> kith.v1.GroupActivityResponse
+	16,  // 94: kith.v1.Groups.Invite:output_type -> kith.v1.InviteResponse
+	18,  // 95: kith.v1.Groups.Add:output_type -> kith.v1.AddGroupMembersResponse
+	20,  // 96: kith.v1.Groups.Joined:output_type -> kith.v1.JoinedGroupsResponse
+	23,  // 97: kith.v1.Groups.InviteAll:output_type -> kith.v1.InviteAllResponse
+	41,  // 98: kith.v1.Groups.Join:output_type -> kith.v1.JoinResponse
+	25,  // 99: kith.v1.Groups.AddedBy:output_type -> kith.v1.AddedByResponse
+	27,  // 100: kith.v1.Groups.VoidInvitations:output_type -> kith.v1.VoidInvitationsResponse
+	29,  // 101: kith.v1.Groups.Invitations:output_type -> kith.v1.InvitationsResponse
+	31,  // 102: kith.v1.Groups.Decline:output_type -> kith.v1.DeclineInvitationResponse
+	43,  // 103: kith.v1.Groups.Leave:output_type -> kith.v1.LeaveResponse
+	45,  // 104: kith.v1.Groups.Remove:output_type -> kith.v1.RemoveResponse
+	47,  // 105: kith.v1.Groups.Bans:output_type -> kith.v1.BansResponse
+	50,  // 106: kith.v1.Groups.Unban:output_type -> kith.v1.UnbanResponse
+	52,  // 107: kith.v1.Groups.SetRole:output_type -> kith.v1.SetRoleResponse
+	54,  // 108: kith.v1.Groups.Change:output_type -> kith.v1.ChangeGroupResponse
+	7,   // 109: kith.v1.Groups.SetUsername:output_type -> kith.v1.SetGroupUsernameResponse
+	9,   // 110: kith.v1.Groups.UsernameLost:output_type -> kith.v1.GroupUsernameLostResponse
+	56,  // 111: kith.v1.Groups.Dissolve:output_type -> kith.v1.DissolveResponse
+	14,  // 112: kith.v1.Groups.GetMembers:output_type -> kith.v1.GetGroupMembersResponse
+	127, // 113: kith.v1.Groups.CreateRole:output_type -> kith.v1.CreateCustomRoleResponse
+	128, // 114: kith.v1.Groups.ChangeRole:output_type -> kith.v1.ChangeCustomRoleResponse
+	129, // 115: kith.v1.Groups.DeleteRole:output_type -> kith.v1.DeleteCustomRoleResponse
+	130, // 116: kith.v1.Groups.AssignRoles:output_type -> kith.v1.AssignRolesResponse
+	131, // 117: kith.v1.Groups.SetTitle:output_type -> kith.v1.SetMemberTitleResponse
+	132, // 118: kith.v1.Groups.SetAttributes:output_type -> kith.v1.SetMemberAttributesResponse
+	133, // 119: kith.v1.Groups.Restrict:output_type -> kith.v1.RestrictMemberResponse
+	134, // 120: kith.v1.Groups.SanctionEnds:output_type -> kith.v1.SanctionEndsResponse
+	135, // 121: kith.v1.Groups.AskToJoin:output_type -> kith.v1.AskToJoinResponse
+	136, // 122: kith.v1.Groups.WithdrawRequest:output_type -> kith.v1.WithdrawJoinRequestResponse
+	137, // 123: kith.v1.Groups.Requests:output_type -> kith.v1.ListJoinRequestsResponse
+	138, // 124: kith.v1.Groups.Decide:output_type -> kith.v1.DecideJoinRequestResponse
+	139, // 125: kith.v1.Groups.OwnRequests:output_type -> kith.v1.OwnJoinRequestsResponse
+	140, // 126: kith.v1.Groups.NoteRequest:output_type -> kith.v1.NoteJoinRequestResponse
+	141, // 127: kith.v1.Groups.EndRequests:output_type -> kith.v1.EndJoinRequestsResponse
+	142, // 128: kith.v1.Groups.CreateLink:output_type -> kith.v1.CreateInviteLinkResponse
+	143, // 129: kith.v1.Groups.Links:output_type -> kith.v1.ListInviteLinksResponse
+	144, // 130: kith.v1.Groups.RevokeLink:output_type -> kith.v1.RevokeInviteLinkResponse
+	145, // 131: kith.v1.Groups.AdminLog:output_type -> kith.v1.AdminLogResponse
+	146, // 132: kith.v1.Groups.PurgeLog:output_type -> kith.v1.PurgeAdminLogResponse
+	60,  // 133: kith.v1.Groups.MembersToInvite:output_type -> kith.v1.MembersToInviteResponse
+	58,  // 134: kith.v1.Groups.MemberIds:output_type -> kith.v1.MemberIdsResponse
+	147, // 135: kith.v1.Groups.MemberStatuses:output_type -> kith.v1.MemberStatusesResponse
+	148, // 136: kith.v1.Groups.PendingRequest:output_type -> kith.v1.PendingJoinRequestResponse
+	33,  // 137: kith.v1.Groups.MayAdd:output_type -> kith.v1.MayAddResponse
+	35,  // 138: kith.v1.Groups.Invited:output_type -> kith.v1.InvitedResponse
+	37,  // 139: kith.v1.Groups.Uninvited:output_type -> kith.v1.UninvitedResponse
+	39,  // 140: kith.v1.Groups.InvitationEnds:output_type -> kith.v1.InvitationEndsResponse
+	62,  // 141: kith.v1.Groups.ReviewJoined:output_type -> kith.v1.ReviewJoinedResponse
+	64,  // 142: kith.v1.Groups.ReviewAdded:output_type -> kith.v1.ReviewAddedResponse
+	66,  // 143: kith.v1.Groups.UndoAdding:output_type -> kith.v1.UndoAddingResponse
+	68,  // 144: kith.v1.Groups.RemoveMinor:output_type -> kith.v1.RemoveMinorResponse
+	70,  // 145: kith.v1.Groups.Evict:output_type -> kith.v1.EvictResponse
+	72,  // 146: kith.v1.Groups.Disband:output_type -> kith.v1.DisbandResponse
+	74,  // 147: kith.v1.Groups.DissolvePage:output_type -> kith.v1.DissolvePageResponse
+	89,  // [89:148] is the sub-list for method output_type
+	30,  // [30:89] is the sub-list for method input_type
+	30,  // [30:30] is the sub-list for extension type_name
+	30,  // [30:30] is the sub-list for extension extendee
+	0,   // [0:30] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_groups_groups_proto_init() }
@@ -5398,16 +5820,17 @@ func file_actors_feature_groups_groups_proto_init() {
 	}
 	file_actors_conversation_activity_proto_init()
 	file_actors_conversation_conversation_proto_init()
+	file_actors_feature_directory_directory_proto_init()
 	file_actors_feature_groups_moderation_proto_init()
 	file_actors_pb_options_proto_init()
-	file_actors_feature_groups_groups_proto_msgTypes[48].OneofWrappers = []any{}
+	file_actors_feature_groups_groups_proto_msgTypes[53].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_groups_groups_proto_rawDesc), len(file_actors_feature_groups_groups_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   87,
+			NumMessages:   92,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

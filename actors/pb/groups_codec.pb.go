@@ -159,6 +159,52 @@ func (m *InviteResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 func (m *InviteResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
 func (m *InviteResponse) CloneVT() *InviteResponse   { return ProtoClone(m).(*InviteResponse) }
 
+func (m *AddGroupMembersRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *AddGroupMembersRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *AddGroupMembersRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *AddGroupMembersRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *AddGroupMembersRequest) CloneVT() *AddGroupMembersRequest {
+	return ProtoClone(m).(*AddGroupMembersRequest)
+}
+
+func (m *AddGroupMembersResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *AddGroupMembersResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *AddGroupMembersResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *AddGroupMembersResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *AddGroupMembersResponse) CloneVT() *AddGroupMembersResponse {
+	return ProtoClone(m).(*AddGroupMembersResponse)
+}
+
+func (m *JoinedGroupsRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *JoinedGroupsRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *JoinedGroupsRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *JoinedGroupsRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *JoinedGroupsRequest) CloneVT() *JoinedGroupsRequest {
+	return ProtoClone(m).(*JoinedGroupsRequest)
+}
+
+func (m *JoinedGroupsResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *JoinedGroupsResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *JoinedGroupsResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *JoinedGroupsResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *JoinedGroupsResponse) CloneVT() *JoinedGroupsResponse {
+	return ProtoClone(m).(*JoinedGroupsResponse)
+}
+
+func (m *JoinedGroup) SizeVT() int                                  { return ProtoSize(m) }
+func (m *JoinedGroup) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
+func (m *JoinedGroup) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
+func (m *JoinedGroup) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
+func (m *JoinedGroup) CloneVT() *JoinedGroup                        { return ProtoClone(m).(*JoinedGroup) }
+
 func (m *InviteAllRequest) SizeVT() int                { return ProtoSize(m) }
 func (m *InviteAllRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
 func (m *InviteAllRequest) MarshalToSizedBufferVT(b []byte) (int, error) {

@@ -50,6 +50,10 @@ const (
 	// Send the user's messages and first name to an assistant, translator or transcriber. If this is denied,
 	// assistants answer without the user's messages.
 	PrivacyAction_SHOW_TO_ASSISTANT PrivacyAction = 14
+	PrivacyAction_CALL              PrivacyAction = 15 // Ring the user with a voice or video call.
+	// Connect to the user peer-to-peer, which reveals their IP address. Unless both users allow it, a call uses
+	// the server's relay.
+	PrivacyAction_CALL_DIRECTLY PrivacyAction = 16
 )
 
 // Enum value maps for PrivacyAction.
@@ -70,6 +74,8 @@ var (
 		12: "SEE_NEARBY",
 		13: "SEE_LIVE",
 		14: "SHOW_TO_ASSISTANT",
+		15: "CALL",
+		16: "CALL_DIRECTLY",
 	}
 	PrivacyAction_value = map[string]int32{
 		"PRIVACY_ACTION_UNSPECIFIED": 0,
@@ -87,6 +93,8 @@ var (
 		"SEE_NEARBY":                 12,
 		"SEE_LIVE":                   13,
 		"SHOW_TO_ASSISTANT":          14,
+		"CALL":                       15,
+		"CALL_DIRECTLY":              16,
 	}
 )
 
@@ -650,7 +658,7 @@ const file_actors_user_may_proto_rawDesc = "" +
 	"MutualWave\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at:e\x9a\xb5\x18a\b\xcd\x02\x1a4to let two people chat after they wave at each other*\n" +
-	"encounters0\x01@\x01J\x01\x03X\x01b\rencounter_ttlr\x02at*\x8f\x02\n" +
+	"encounters0\x01@\x01J\x01\x03X\x01b\rencounter_ttlr\x02at*\xac\x02\n" +
 	"\rPrivacyAction\x12\x1e\n" +
 	"\x1aPRIVACY_ACTION_UNSPECIFIED\x10\x00\x12\x0f\n" +
 	"\vSEE_PROFILE\x10\x01\x12\x10\n" +
@@ -673,7 +681,9 @@ const file_actors_user_may_proto_rawDesc = "" +
 	"\n" +
 	"SEE_NEARBY\x10\f\x12\f\n" +
 	"\bSEE_LIVE\x10\r\x12\x15\n" +
-	"\x11SHOW_TO_ASSISTANT\x10\x0e*j\n" +
+	"\x11SHOW_TO_ASSISTANT\x10\x0e\x12\b\n" +
+	"\x04CALL\x10\x0f\x12\x11\n" +
+	"\rCALL_DIRECTLY\x10\x10*j\n" +
 	"\bAudience\x12\x18\n" +
 	"\x14AUDIENCE_UNSPECIFIED\x10\x00\x12\r\n" +
 	"\tEVERYBODY\x10\x01\x12\x0e\n" +

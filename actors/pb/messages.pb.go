@@ -80,7 +80,68 @@ func (x Readers_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Readers_Kind.Descriptor instead.
 func (Readers_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{2, 0}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{4, 0}
+}
+
+type CallRecord_Outcome int32
+
+const (
+	CallRecord_OUTCOME_UNSPECIFIED CallRecord_Outcome = 0
+	CallRecord_COMPLETED           CallRecord_Outcome = 1
+	CallRecord_MISSED              CallRecord_Outcome = 2 // No one answered.
+	CallRecord_CANCELED            CallRecord_Outcome = 3 // The caller hung up before the answer.
+	CallRecord_DECLINED            CallRecord_Outcome = 4
+	CallRecord_BUSY                CallRecord_Outcome = 5
+	CallRecord_FAILED              CallRecord_Outcome = 6 // The call was answered, but a device could not connect or stopped responding.
+)
+
+// Enum value maps for CallRecord_Outcome.
+var (
+	CallRecord_Outcome_name = map[int32]string{
+		0: "OUTCOME_UNSPECIFIED",
+		1: "COMPLETED",
+		2: "MISSED",
+		3: "CANCELED",
+		4: "DECLINED",
+		5: "BUSY",
+		6: "FAILED",
+	}
+	CallRecord_Outcome_value = map[string]int32{
+		"OUTCOME_UNSPECIFIED": 0,
+		"COMPLETED":           1,
+		"MISSED":              2,
+		"CANCELED":            3,
+		"DECLINED":            4,
+		"BUSY":                5,
+		"FAILED":              6,
+	}
+)
+
+func (x CallRecord_Outcome) Enum() *CallRecord_Outcome {
+	p := new(CallRecord_Outcome)
+	*p = x
+	return p
+}
+
+func (x CallRecord_Outcome) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (CallRecord_Outcome) Descriptor() protoreflect.EnumDescriptor {
+	return file_actors_feature_messages_messages_proto_enumTypes[1].Descriptor()
+}
+
+func (CallRecord_Outcome) Type() protoreflect.EnumType {
+	return &file_actors_feature_messages_messages_proto_enumTypes[1]
+}
+
+func (x CallRecord_Outcome) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use CallRecord_Outcome.Descriptor instead.
+func (CallRecord_Outcome) EnumDescriptor() ([]byte, []int) {
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{40, 0}
 }
 
 // An Ending is the reason that an answer ended. For COMPLETE through FAILED, the message contains the
@@ -162,11 +223,11 @@ func (x Generated_Ending) String() string {
 }
 
 func (Generated_Ending) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_messages_messages_proto_enumTypes[1].Descriptor()
+	return file_actors_feature_messages_messages_proto_enumTypes[2].Descriptor()
 }
 
 func (Generated_Ending) Type() protoreflect.EnumType {
-	return &file_actors_feature_messages_messages_proto_enumTypes[1]
+	return &file_actors_feature_messages_messages_proto_enumTypes[2]
 }
 
 func (x Generated_Ending) Number() protoreflect.EnumNumber {
@@ -175,7 +236,143 @@ func (x Generated_Ending) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Generated_Ending.Descriptor instead.
 func (Generated_Ending) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{61, 0}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{64, 0}
+}
+
+type ExportMessagesRequest struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	Since          int64                  `protobuf:"varint,2,opt,name=since,proto3" json:"since,omitempty"` // The start of the range, in Unix milliseconds.
+	Until          int64                  `protobuf:"varint,3,opt,name=until,proto3" json:"until,omitempty"` // The exclusive end of the range. Zero means no end.
+	After          uint64                 `protobuf:"varint,4,opt,name=after,proto3" json:"after,omitempty"` // The `after` of the previous page. Zero for the first page.
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *ExportMessagesRequest) Reset() {
+	*x = ExportMessagesRequest{}
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[0]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ExportMessagesRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ExportMessagesRequest) ProtoMessage() {}
+
+func (x *ExportMessagesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[0]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ExportMessagesRequest.ProtoReflect.Descriptor instead.
+func (*ExportMessagesRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{0}
+}
+
+func (x *ExportMessagesRequest) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+func (x *ExportMessagesRequest) GetSince() int64 {
+	if x != nil {
+		return x.Since
+	}
+	return 0
+}
+
+func (x *ExportMessagesRequest) GetUntil() int64 {
+	if x != nil {
+		return x.Until
+	}
+	return 0
+}
+
+func (x *ExportMessagesRequest) GetAfter() uint64 {
+	if x != nil {
+		return x.After
+	}
+	return 0
+}
+
+type ExportMessagesResponse struct {
+	state         protoimpl.MessageState         `protogen:"open.v1"`
+	Messages      []*ExportMessagesResponse_Item `protobuf:"bytes,1,rep,name=messages,proto3" json:"messages,omitempty"`
+	Direct        bool                           `protobuf:"varint,2,opt,name=direct,proto3" json:"direct,omitempty"`                 // Whether the conversation is direct.
+	UserIds       []string                       `protobuf:"bytes,3,rep,name=user_ids,json=userIds,proto3" json:"user_ids,omitempty"` // The users of a direct conversation, except deleted accounts.
+	After         uint64                         `protobuf:"varint,4,opt,name=after,proto3" json:"after,omitempty"`                   // Pass this to get the next page, even if this page is empty. Zero on the last page.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ExportMessagesResponse) Reset() {
+	*x = ExportMessagesResponse{}
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ExportMessagesResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ExportMessagesResponse) ProtoMessage() {}
+
+func (x *ExportMessagesResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ExportMessagesResponse.ProtoReflect.Descriptor instead.
+func (*ExportMessagesResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *ExportMessagesResponse) GetMessages() []*ExportMessagesResponse_Item {
+	if x != nil {
+		return x.Messages
+	}
+	return nil
+}
+
+func (x *ExportMessagesResponse) GetDirect() bool {
+	if x != nil {
+		return x.Direct
+	}
+	return false
+}
+
+func (x *ExportMessagesResponse) GetUserIds() []string {
+	if x != nil {
+		return x.UserIds
+	}
+	return nil
+}
+
+func (x *ExportMessagesResponse) GetAfter() uint64 {
+	if x != nil {
+		return x.After
+	}
+	return 0
 }
 
 type SendRequest struct {
@@ -198,7 +395,7 @@ type SendRequest struct {
 
 func (x *SendRequest) Reset() {
 	*x = SendRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[0]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -210,7 +407,7 @@ func (x *SendRequest) String() string {
 func (*SendRequest) ProtoMessage() {}
 
 func (x *SendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[0]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -223,7 +420,7 @@ func (x *SendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendRequest.ProtoReflect.Descriptor instead.
 func (*SendRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *SendRequest) GetConversationId() uint64 {
@@ -310,7 +507,7 @@ type ViaBot struct {
 
 func (x *ViaBot) Reset() {
 	*x = ViaBot{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[1]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -322,7 +519,7 @@ func (x *ViaBot) String() string {
 func (*ViaBot) ProtoMessage() {}
 
 func (x *ViaBot) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[1]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -335,7 +532,7 @@ func (x *ViaBot) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ViaBot.ProtoReflect.Descriptor instead.
 func (*ViaBot) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *ViaBot) GetBotId() string {
@@ -379,7 +576,7 @@ type Readers struct {
 
 func (x *Readers) Reset() {
 	*x = Readers{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[2]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -391,7 +588,7 @@ func (x *Readers) String() string {
 func (*Readers) ProtoMessage() {}
 
 func (x *Readers) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[2]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -404,7 +601,7 @@ func (x *Readers) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Readers.ProtoReflect.Descriptor instead.
 func (*Readers) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{2}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *Readers) GetKind() Readers_Kind {
@@ -433,7 +630,7 @@ type FileSource struct {
 
 func (x *FileSource) Reset() {
 	*x = FileSource{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[3]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -445,7 +642,7 @@ func (x *FileSource) String() string {
 func (*FileSource) ProtoMessage() {}
 
 func (x *FileSource) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[3]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -458,7 +655,7 @@ func (x *FileSource) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileSource.ProtoReflect.Descriptor instead.
 func (*FileSource) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *FileSource) GetConversationId() uint64 {
@@ -478,15 +675,17 @@ func (x *FileSource) GetSeq() uint64 {
 type SendResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The new message's seq, which identifies it within the conversation.
-	Seq           uint64 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
-	At            int64  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds.
+	Seq uint64 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
+	At  int64  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds.
+	// Whether the app's pre-send callback changed the content. The MessageSent event has the new content.
+	Rewritten     bool `protobuf:"varint,105,opt,name=rewritten,proto3" json:"rewritten,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SendResponse) Reset() {
 	*x = SendResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[4]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -498,7 +697,7 @@ func (x *SendResponse) String() string {
 func (*SendResponse) ProtoMessage() {}
 
 func (x *SendResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[4]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -511,7 +710,7 @@ func (x *SendResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendResponse.ProtoReflect.Descriptor instead.
 func (*SendResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *SendResponse) GetSeq() uint64 {
@@ -528,6 +727,13 @@ func (x *SendResponse) GetAt() int64 {
 	return 0
 }
 
+func (x *SendResponse) GetRewritten() bool {
+	if x != nil {
+		return x.Rewritten
+	}
+	return false
+}
+
 // Reply identifies the message being replied to and, optionally, a quoted range of its text in UTF-16 code
 // units. If both quote fields are 0, the reply refers to the whole message.
 type Reply struct {
@@ -541,7 +747,7 @@ type Reply struct {
 
 func (x *Reply) Reset() {
 	*x = Reply{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[5]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -553,7 +759,7 @@ func (x *Reply) String() string {
 func (*Reply) ProtoMessage() {}
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[5]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -566,7 +772,7 @@ func (x *Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reply.ProtoReflect.Descriptor instead.
 func (*Reply) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Reply) GetSeq() uint64 {
@@ -608,7 +814,7 @@ type ForwardRequest struct {
 
 func (x *ForwardRequest) Reset() {
 	*x = ForwardRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[6]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -620,7 +826,7 @@ func (x *ForwardRequest) String() string {
 func (*ForwardRequest) ProtoMessage() {}
 
 func (x *ForwardRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[6]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -633,7 +839,7 @@ func (x *ForwardRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardRequest.ProtoReflect.Descriptor instead.
 func (*ForwardRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ForwardRequest) GetConversationId() uint64 {
@@ -687,7 +893,7 @@ type ForwardResponse struct {
 
 func (x *ForwardResponse) Reset() {
 	*x = ForwardResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[7]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -699,7 +905,7 @@ func (x *ForwardResponse) String() string {
 func (*ForwardResponse) ProtoMessage() {}
 
 func (x *ForwardResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[7]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -712,7 +918,7 @@ func (x *ForwardResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardResponse.ProtoReflect.Descriptor instead.
 func (*ForwardResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ForwardResponse) GetSeqs() []uint64 {
@@ -732,7 +938,7 @@ type ReadForForwardRequest struct {
 
 func (x *ReadForForwardRequest) Reset() {
 	*x = ReadForForwardRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[8]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -744,7 +950,7 @@ func (x *ReadForForwardRequest) String() string {
 func (*ReadForForwardRequest) ProtoMessage() {}
 
 func (x *ReadForForwardRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[8]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -757,7 +963,7 @@ func (x *ReadForForwardRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadForForwardRequest.ProtoReflect.Descriptor instead.
 func (*ReadForForwardRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ReadForForwardRequest) GetConversationId() uint64 {
@@ -783,7 +989,7 @@ type ReadForForwardResponse struct {
 
 func (x *ReadForForwardResponse) Reset() {
 	*x = ReadForForwardResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[9]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -795,7 +1001,7 @@ func (x *ReadForForwardResponse) String() string {
 func (*ReadForForwardResponse) ProtoMessage() {}
 
 func (x *ReadForForwardResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[9]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -808,7 +1014,7 @@ func (x *ReadForForwardResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadForForwardResponse.ProtoReflect.Descriptor instead.
 func (*ReadForForwardResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ReadForForwardResponse) GetMessages() []*ForwardedMessage {
@@ -831,7 +1037,7 @@ type ForwardedMessage struct {
 
 func (x *ForwardedMessage) Reset() {
 	*x = ForwardedMessage{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[10]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -843,7 +1049,7 @@ func (x *ForwardedMessage) String() string {
 func (*ForwardedMessage) ProtoMessage() {}
 
 func (x *ForwardedMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[10]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -856,7 +1062,7 @@ func (x *ForwardedMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardedMessage.ProtoReflect.Descriptor instead.
 func (*ForwardedMessage) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ForwardedMessage) GetConversationId() uint64 {
@@ -904,7 +1110,7 @@ type IsProtectedRequest struct {
 
 func (x *IsProtectedRequest) Reset() {
 	*x = IsProtectedRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[11]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -916,7 +1122,7 @@ func (x *IsProtectedRequest) String() string {
 func (*IsProtectedRequest) ProtoMessage() {}
 
 func (x *IsProtectedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[11]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -929,7 +1135,7 @@ func (x *IsProtectedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IsProtectedRequest.ProtoReflect.Descriptor instead.
 func (*IsProtectedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *IsProtectedRequest) GetConversationId() uint64 {
@@ -956,7 +1162,7 @@ type IsProtectedResponse struct {
 
 func (x *IsProtectedResponse) Reset() {
 	*x = IsProtectedResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[12]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -968,7 +1174,7 @@ func (x *IsProtectedResponse) String() string {
 func (*IsProtectedResponse) ProtoMessage() {}
 
 func (x *IsProtectedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[12]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -981,7 +1187,7 @@ func (x *IsProtectedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IsProtectedResponse.ProtoReflect.Descriptor instead.
 func (*IsProtectedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *IsProtectedResponse) GetYes() bool {
@@ -1007,7 +1213,7 @@ type MayAttributeRequest struct {
 
 func (x *MayAttributeRequest) Reset() {
 	*x = MayAttributeRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[13]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1019,7 +1225,7 @@ func (x *MayAttributeRequest) String() string {
 func (*MayAttributeRequest) ProtoMessage() {}
 
 func (x *MayAttributeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[13]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1032,7 +1238,7 @@ func (x *MayAttributeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MayAttributeRequest.ProtoReflect.Descriptor instead.
 func (*MayAttributeRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *MayAttributeRequest) GetUserId() string {
@@ -1051,7 +1257,7 @@ type MayAttributeResponse struct {
 
 func (x *MayAttributeResponse) Reset() {
 	*x = MayAttributeResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[14]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1063,7 +1269,7 @@ func (x *MayAttributeResponse) String() string {
 func (*MayAttributeResponse) ProtoMessage() {}
 
 func (x *MayAttributeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[14]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1076,7 +1282,7 @@ func (x *MayAttributeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MayAttributeResponse.ProtoReflect.Descriptor instead.
 func (*MayAttributeResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *MayAttributeResponse) GetYes() bool {
@@ -1096,7 +1302,7 @@ type RecordCopiesRequest struct {
 
 func (x *RecordCopiesRequest) Reset() {
 	*x = RecordCopiesRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[15]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1108,7 +1314,7 @@ func (x *RecordCopiesRequest) String() string {
 func (*RecordCopiesRequest) ProtoMessage() {}
 
 func (x *RecordCopiesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[15]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1121,7 +1327,7 @@ func (x *RecordCopiesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordCopiesRequest.ProtoReflect.Descriptor instead.
 func (*RecordCopiesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *RecordCopiesRequest) GetSeqs() []uint64 {
@@ -1146,7 +1352,7 @@ type RecordCopiesResponse struct {
 
 func (x *RecordCopiesResponse) Reset() {
 	*x = RecordCopiesResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[16]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1158,7 +1364,7 @@ func (x *RecordCopiesResponse) String() string {
 func (*RecordCopiesResponse) ProtoMessage() {}
 
 func (x *RecordCopiesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[16]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1171,7 +1377,7 @@ func (x *RecordCopiesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordCopiesResponse.ProtoReflect.Descriptor instead.
 func (*RecordCopiesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{18}
 }
 
 type RevokeCopiesRequest struct {
@@ -1184,7 +1390,7 @@ type RevokeCopiesRequest struct {
 
 func (x *RevokeCopiesRequest) Reset() {
 	*x = RevokeCopiesRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[17]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1196,7 +1402,7 @@ func (x *RevokeCopiesRequest) String() string {
 func (*RevokeCopiesRequest) ProtoMessage() {}
 
 func (x *RevokeCopiesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[17]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1209,7 +1415,7 @@ func (x *RevokeCopiesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeCopiesRequest.ProtoReflect.Descriptor instead.
 func (*RevokeCopiesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *RevokeCopiesRequest) GetSeqs() []uint64 {
@@ -1234,7 +1440,7 @@ type RevokeCopiesResponse struct {
 
 func (x *RevokeCopiesResponse) Reset() {
 	*x = RevokeCopiesResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[18]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1246,7 +1452,7 @@ func (x *RevokeCopiesResponse) String() string {
 func (*RevokeCopiesResponse) ProtoMessage() {}
 
 func (x *RevokeCopiesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[18]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1259,7 +1465,7 @@ func (x *RevokeCopiesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeCopiesResponse.ProtoReflect.Descriptor instead.
 func (*RevokeCopiesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{20}
 }
 
 type RevokeCopiesPageRequest struct {
@@ -1272,7 +1478,7 @@ type RevokeCopiesPageRequest struct {
 
 func (x *RevokeCopiesPageRequest) Reset() {
 	*x = RevokeCopiesPageRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[19]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1284,7 +1490,7 @@ func (x *RevokeCopiesPageRequest) String() string {
 func (*RevokeCopiesPageRequest) ProtoMessage() {}
 
 func (x *RevokeCopiesPageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[19]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1297,7 +1503,7 @@ func (x *RevokeCopiesPageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeCopiesPageRequest.ProtoReflect.Descriptor instead.
 func (*RevokeCopiesPageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *RevokeCopiesPageRequest) GetFrom() uint64 {
@@ -1322,7 +1528,7 @@ type RevokeCopiesPageResponse struct {
 
 func (x *RevokeCopiesPageResponse) Reset() {
 	*x = RevokeCopiesPageResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[20]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1334,7 +1540,7 @@ func (x *RevokeCopiesPageResponse) String() string {
 func (*RevokeCopiesPageResponse) ProtoMessage() {}
 
 func (x *RevokeCopiesPageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[20]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1347,7 +1553,7 @@ func (x *RevokeCopiesPageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeCopiesPageResponse.ProtoReflect.Descriptor instead.
 func (*RevokeCopiesPageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{22}
 }
 
 type EraseCopiesPageRequest struct {
@@ -1361,7 +1567,7 @@ type EraseCopiesPageRequest struct {
 
 func (x *EraseCopiesPageRequest) Reset() {
 	*x = EraseCopiesPageRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[21]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1373,7 +1579,7 @@ func (x *EraseCopiesPageRequest) String() string {
 func (*EraseCopiesPageRequest) ProtoMessage() {}
 
 func (x *EraseCopiesPageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[21]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1386,7 +1592,7 @@ func (x *EraseCopiesPageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseCopiesPageRequest.ProtoReflect.Descriptor instead.
 func (*EraseCopiesPageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *EraseCopiesPageRequest) GetMember() uint32 {
@@ -1418,7 +1624,7 @@ type EraseCopiesPageResponse struct {
 
 func (x *EraseCopiesPageResponse) Reset() {
 	*x = EraseCopiesPageResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[22]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1430,7 +1636,7 @@ func (x *EraseCopiesPageResponse) String() string {
 func (*EraseCopiesPageResponse) ProtoMessage() {}
 
 func (x *EraseCopiesPageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[22]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1443,7 +1649,7 @@ func (x *EraseCopiesPageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseCopiesPageResponse.ProtoReflect.Descriptor instead.
 func (*EraseCopiesPageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{24}
 }
 
 type EditRequest struct {
@@ -1462,7 +1668,7 @@ type EditRequest struct {
 
 func (x *EditRequest) Reset() {
 	*x = EditRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[23]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1474,7 +1680,7 @@ func (x *EditRequest) String() string {
 func (*EditRequest) ProtoMessage() {}
 
 func (x *EditRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[23]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1487,7 +1693,7 @@ func (x *EditRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditRequest.ProtoReflect.Descriptor instead.
 func (*EditRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *EditRequest) GetConversationId() uint64 {
@@ -1534,7 +1740,7 @@ type EditResponse struct {
 
 func (x *EditResponse) Reset() {
 	*x = EditResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[24]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1546,7 +1752,7 @@ func (x *EditResponse) String() string {
 func (*EditResponse) ProtoMessage() {}
 
 func (x *EditResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[24]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1559,7 +1765,7 @@ func (x *EditResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditResponse.ProtoReflect.Descriptor instead.
 func (*EditResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *EditResponse) GetSeq() uint64 {
@@ -1578,13 +1784,14 @@ type RevokeRequest struct {
 	// A tribe moderator's reason for deleting a post or comment, up to 500 characters. The author sees it in
 	// Sanctions.List.
 	Reason        string `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
+	EnforceWindow bool   `protobuf:"varint,5,opt,name=enforce_window,json=enforceWindow,proto3" json:"enforce_window,omitempty"` // Applies the author's time limit to a server key that acts as the tenant.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RevokeRequest) Reset() {
 	*x = RevokeRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[25]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1596,7 +1803,7 @@ func (x *RevokeRequest) String() string {
 func (*RevokeRequest) ProtoMessage() {}
 
 func (x *RevokeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[25]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1609,7 +1816,7 @@ func (x *RevokeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeRequest.ProtoReflect.Descriptor instead.
 func (*RevokeRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *RevokeRequest) GetConversationId() uint64 {
@@ -1640,6 +1847,13 @@ func (x *RevokeRequest) GetReason() string {
 	return ""
 }
 
+func (x *RevokeRequest) GetEnforceWindow() bool {
+	if x != nil {
+		return x.EnforceWindow
+	}
+	return false
+}
+
 // RevokeResponse contains the seq of the MessageRevoked event, or 0 if the message was already revoked.
 type RevokeResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1650,7 +1864,7 @@ type RevokeResponse struct {
 
 func (x *RevokeResponse) Reset() {
 	*x = RevokeResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[26]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1662,7 +1876,7 @@ func (x *RevokeResponse) String() string {
 func (*RevokeResponse) ProtoMessage() {}
 
 func (x *RevokeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[26]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1675,7 +1889,7 @@ func (x *RevokeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeResponse.ProtoReflect.Descriptor instead.
 func (*RevokeResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *RevokeResponse) GetSeq() uint64 {
@@ -1693,7 +1907,7 @@ type MessageLimitsRequest struct {
 
 func (x *MessageLimitsRequest) Reset() {
 	*x = MessageLimitsRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[27]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1705,7 +1919,7 @@ func (x *MessageLimitsRequest) String() string {
 func (*MessageLimitsRequest) ProtoMessage() {}
 
 func (x *MessageLimitsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[27]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1718,7 +1932,7 @@ func (x *MessageLimitsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageLimitsRequest.ProtoReflect.Descriptor instead.
 func (*MessageLimitsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{29}
 }
 
 // MessageLimitsResponse contains time limits in milliseconds, measured from when a message is sent. Zero
@@ -1738,7 +1952,7 @@ type MessageLimitsResponse struct {
 
 func (x *MessageLimitsResponse) Reset() {
 	*x = MessageLimitsResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[28]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1750,7 +1964,7 @@ func (x *MessageLimitsResponse) String() string {
 func (*MessageLimitsResponse) ProtoMessage() {}
 
 func (x *MessageLimitsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[28]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1763,7 +1977,7 @@ func (x *MessageLimitsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageLimitsResponse.ProtoReflect.Descriptor instead.
 func (*MessageLimitsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *MessageLimitsResponse) GetEditMs() int64 {
@@ -1826,7 +2040,7 @@ type DeleteRequest struct {
 
 func (x *DeleteRequest) Reset() {
 	*x = DeleteRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[29]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1838,7 +2052,7 @@ func (x *DeleteRequest) String() string {
 func (*DeleteRequest) ProtoMessage() {}
 
 func (x *DeleteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[29]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1851,7 +2065,7 @@ func (x *DeleteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRequest.ProtoReflect.Descriptor instead.
 func (*DeleteRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *DeleteRequest) GetConversationId() uint64 {
@@ -1883,7 +2097,7 @@ type DeleteResponse struct {
 
 func (x *DeleteResponse) Reset() {
 	*x = DeleteResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[30]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1895,7 +2109,7 @@ func (x *DeleteResponse) String() string {
 func (*DeleteResponse) ProtoMessage() {}
 
 func (x *DeleteResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[30]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1908,7 +2122,7 @@ func (x *DeleteResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteResponse.ProtoReflect.Descriptor instead.
 func (*DeleteResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{32}
 }
 
 type ClearHistoryRequest struct {
@@ -1927,7 +2141,7 @@ type ClearHistoryRequest struct {
 
 func (x *ClearHistoryRequest) Reset() {
 	*x = ClearHistoryRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[31]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1939,7 +2153,7 @@ func (x *ClearHistoryRequest) String() string {
 func (*ClearHistoryRequest) ProtoMessage() {}
 
 func (x *ClearHistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[31]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1952,7 +2166,7 @@ func (x *ClearHistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearHistoryRequest.ProtoReflect.Descriptor instead.
 func (*ClearHistoryRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ClearHistoryRequest) GetConversationId() uint64 {
@@ -1991,7 +2205,7 @@ type ClearHistoryResponse struct {
 
 func (x *ClearHistoryResponse) Reset() {
 	*x = ClearHistoryResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[32]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2003,7 +2217,7 @@ func (x *ClearHistoryResponse) String() string {
 func (*ClearHistoryResponse) ProtoMessage() {}
 
 func (x *ClearHistoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[32]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2016,7 +2230,7 @@ func (x *ClearHistoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearHistoryResponse.ProtoReflect.Descriptor instead.
 func (*ClearHistoryResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{34}
 }
 
 type EraseClearedPageRequest struct {
@@ -2029,7 +2243,7 @@ type EraseClearedPageRequest struct {
 
 func (x *EraseClearedPageRequest) Reset() {
 	*x = EraseClearedPageRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[33]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2041,7 +2255,7 @@ func (x *EraseClearedPageRequest) String() string {
 func (*EraseClearedPageRequest) ProtoMessage() {}
 
 func (x *EraseClearedPageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[33]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2054,7 +2268,7 @@ func (x *EraseClearedPageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseClearedPageRequest.ProtoReflect.Descriptor instead.
 func (*EraseClearedPageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *EraseClearedPageRequest) GetAfter() uint64 {
@@ -2079,7 +2293,7 @@ type EraseClearedPageResponse struct {
 
 func (x *EraseClearedPageResponse) Reset() {
 	*x = EraseClearedPageResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[34]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2091,7 +2305,7 @@ func (x *EraseClearedPageResponse) String() string {
 func (*EraseClearedPageResponse) ProtoMessage() {}
 
 func (x *EraseClearedPageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[34]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2104,7 +2318,7 @@ func (x *EraseClearedPageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseClearedPageResponse.ProtoReflect.Descriptor instead.
 func (*EraseClearedPageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{36}
 }
 
 // HistoryRequest selects a page of messages by seq or by time. By default, it selects the latest messages.
@@ -2128,7 +2342,7 @@ type HistoryRequest struct {
 
 func (x *HistoryRequest) Reset() {
 	*x = HistoryRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[35]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2140,7 +2354,7 @@ func (x *HistoryRequest) String() string {
 func (*HistoryRequest) ProtoMessage() {}
 
 func (x *HistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[35]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2153,7 +2367,7 @@ func (x *HistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryRequest.ProtoReflect.Descriptor instead.
 func (*HistoryRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *HistoryRequest) GetConversationId() uint64 {
@@ -2272,7 +2486,7 @@ type HistoryResponse struct {
 
 func (x *HistoryResponse) Reset() {
 	*x = HistoryResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[36]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2284,7 +2498,7 @@ func (x *HistoryResponse) String() string {
 func (*HistoryResponse) ProtoMessage() {}
 
 func (x *HistoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[36]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2297,7 +2511,7 @@ func (x *HistoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryResponse.ProtoReflect.Descriptor instead.
 func (*HistoryResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *HistoryResponse) GetEvents() []*Event {
@@ -2351,14 +2565,18 @@ type Content struct {
 	//	*Content_Encrypted
 	//	*Content_Invoice
 	//	*Content_PaymentReceipt
-	Type          isContent_Type `protobuf_oneof:"type"`
+	//	*Content_Call
+	Type isContent_Type `protobuf_oneof:"type"`
+	// Optional app-defined metadata, as the text of a JSON object. It counts toward `max_content_bytes`, and is
+	// forwarded and revoked with the content. An edit that omits it keeps it. Encrypted content cannot have it.
+	Ext           string `protobuf:"bytes,100,opt,name=ext,proto3" json:"ext,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Content) Reset() {
 	*x = Content{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[37]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2370,7 +2588,7 @@ func (x *Content) String() string {
 func (*Content) ProtoMessage() {}
 
 func (x *Content) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[37]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2383,7 +2601,7 @@ func (x *Content) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Content.ProtoReflect.Descriptor instead.
 func (*Content) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{37}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Content) GetType() isContent_Type {
@@ -2546,6 +2764,22 @@ func (x *Content) GetPaymentReceipt() *PaymentReceipt {
 	return nil
 }
 
+func (x *Content) GetCall() *CallRecord {
+	if x != nil {
+		if x, ok := x.Type.(*Content_Call); ok {
+			return x.Call
+		}
+	}
+	return nil
+}
+
+func (x *Content) GetExt() string {
+	if x != nil {
+		return x.Ext
+	}
+	return ""
+}
+
 type isContent_Type interface {
 	isContent_Type()
 }
@@ -2618,6 +2852,10 @@ type Content_PaymentReceipt struct {
 	PaymentReceipt *PaymentReceipt `protobuf:"bytes,71,opt,name=payment_receipt,json=paymentReceipt,proto3,oneof"`
 }
 
+type Content_Call struct {
+	Call *CallRecord `protobuf:"bytes,85,opt,name=call,proto3,oneof"`
+}
+
 func (*Content_Text) isContent_Type() {}
 
 func (*Content_Image) isContent_Type() {}
@@ -2652,6 +2890,77 @@ func (*Content_Invoice) isContent_Type() {}
 
 func (*Content_PaymentReceipt) isContent_Type() {}
 
+func (*Content_Call) isContent_Type() {}
+
+// A CallRecord is the message that the server writes when a call ends. Its author is the caller.
+type CallRecord struct {
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	CallId          uint64                 `protobuf:"varint,1,opt,name=call_id,json=callId,proto3" json:"call_id,omitempty"`
+	Video           bool                   `protobuf:"varint,2,opt,name=video,proto3" json:"video,omitempty"`
+	Outcome         CallRecord_Outcome     `protobuf:"varint,3,opt,name=outcome,proto3,enum=kith.v1.CallRecord_Outcome" json:"outcome,omitempty"`
+	DurationSeconds uint32                 `protobuf:"varint,4,opt,name=duration_seconds,json=durationSeconds,proto3" json:"duration_seconds,omitempty"` // From the answer to the end.
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
+}
+
+func (x *CallRecord) Reset() {
+	*x = CallRecord{}
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[40]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CallRecord) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CallRecord) ProtoMessage() {}
+
+func (x *CallRecord) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[40]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CallRecord.ProtoReflect.Descriptor instead.
+func (*CallRecord) Descriptor() ([]byte, []int) {
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{40}
+}
+
+func (x *CallRecord) GetCallId() uint64 {
+	if x != nil {
+		return x.CallId
+	}
+	return 0
+}
+
+func (x *CallRecord) GetVideo() bool {
+	if x != nil {
+		return x.Video
+	}
+	return false
+}
+
+func (x *CallRecord) GetOutcome() CallRecord_Outcome {
+	if x != nil {
+		return x.Outcome
+	}
+	return CallRecord_OUTCOME_UNSPECIFIED
+}
+
+func (x *CallRecord) GetDurationSeconds() uint32 {
+	if x != nil {
+		return x.DurationSeconds
+	}
+	return 0
+}
+
 // An Invoice offers a product. Only bots can send it, and it cannot be edited or forwarded. See Payments.
 type Invoice struct {
 	state               protoimpl.MessageState `protogen:"open.v1"`
@@ -2676,7 +2985,7 @@ type Invoice struct {
 
 func (x *Invoice) Reset() {
 	*x = Invoice{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[38]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2688,7 +2997,7 @@ func (x *Invoice) String() string {
 func (*Invoice) ProtoMessage() {}
 
 func (x *Invoice) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[38]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2701,7 +3010,7 @@ func (x *Invoice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invoice.ProtoReflect.Descriptor instead.
 func (*Invoice) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{38}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Invoice) GetBotId() string {
@@ -2820,7 +3129,7 @@ type LabeledPrice struct {
 
 func (x *LabeledPrice) Reset() {
 	*x = LabeledPrice{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[39]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2832,7 +3141,7 @@ func (x *LabeledPrice) String() string {
 func (*LabeledPrice) ProtoMessage() {}
 
 func (x *LabeledPrice) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[39]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2845,7 +3154,7 @@ func (x *LabeledPrice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LabeledPrice.ProtoReflect.Descriptor instead.
 func (*LabeledPrice) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{39}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *LabeledPrice) GetLabel() string {
@@ -2875,7 +3184,7 @@ type PaymentReceipt struct {
 
 func (x *PaymentReceipt) Reset() {
 	*x = PaymentReceipt{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[40]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2887,7 +3196,7 @@ func (x *PaymentReceipt) String() string {
 func (*PaymentReceipt) ProtoMessage() {}
 
 func (x *PaymentReceipt) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[40]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2900,7 +3209,7 @@ func (x *PaymentReceipt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PaymentReceipt.ProtoReflect.Descriptor instead.
 func (*PaymentReceipt) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{40}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *PaymentReceipt) GetTitle() string {
@@ -2940,7 +3249,7 @@ type Encrypted struct {
 
 func (x *Encrypted) Reset() {
 	*x = Encrypted{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[41]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2952,7 +3261,7 @@ func (x *Encrypted) String() string {
 func (*Encrypted) ProtoMessage() {}
 
 func (x *Encrypted) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[41]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2965,7 +3274,7 @@ func (x *Encrypted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Encrypted.ProtoReflect.Descriptor instead.
 func (*Encrypted) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{41}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Encrypted) GetCiphertext() string {
@@ -3009,7 +3318,7 @@ type Text struct {
 
 func (x *Text) Reset() {
 	*x = Text{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[42]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3021,7 +3330,7 @@ func (x *Text) String() string {
 func (*Text) ProtoMessage() {}
 
 func (x *Text) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[42]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3034,7 +3343,7 @@ func (x *Text) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Text.ProtoReflect.Descriptor instead.
 func (*Text) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{42}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Text) GetText() string {
@@ -3075,7 +3384,7 @@ type TextEntity struct {
 
 func (x *TextEntity) Reset() {
 	*x = TextEntity{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[43]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3087,7 +3396,7 @@ func (x *TextEntity) String() string {
 func (*TextEntity) ProtoMessage() {}
 
 func (x *TextEntity) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[43]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3100,7 +3409,7 @@ func (x *TextEntity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TextEntity.ProtoReflect.Descriptor instead.
 func (*TextEntity) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{43}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *TextEntity) GetType() string {
@@ -3144,7 +3453,7 @@ type Media struct {
 
 func (x *Media) Reset() {
 	*x = Media{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[44]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3156,7 +3465,7 @@ func (x *Media) String() string {
 func (*Media) ProtoMessage() {}
 
 func (x *Media) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[44]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3169,7 +3478,7 @@ func (x *Media) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Media.ProtoReflect.Descriptor instead.
 func (*Media) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{44}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Media) GetRef() string {
@@ -3209,7 +3518,7 @@ type Image struct {
 
 func (x *Image) Reset() {
 	*x = Image{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[45]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3221,7 +3530,7 @@ func (x *Image) String() string {
 func (*Image) ProtoMessage() {}
 
 func (x *Image) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[45]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3234,7 +3543,7 @@ func (x *Image) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Image.ProtoReflect.Descriptor instead.
 func (*Image) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{45}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *Image) GetMedia() *Media {
@@ -3306,7 +3615,7 @@ type Voice struct {
 
 func (x *Voice) Reset() {
 	*x = Voice{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[46]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3318,7 +3627,7 @@ func (x *Voice) String() string {
 func (*Voice) ProtoMessage() {}
 
 func (x *Voice) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[46]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3331,7 +3640,7 @@ func (x *Voice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Voice.ProtoReflect.Descriptor instead.
 func (*Voice) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{46}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Voice) GetMedia() *Media {
@@ -3385,7 +3694,7 @@ type Video struct {
 
 func (x *Video) Reset() {
 	*x = Video{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[47]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3397,7 +3706,7 @@ func (x *Video) String() string {
 func (*Video) ProtoMessage() {}
 
 func (x *Video) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[47]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3410,7 +3719,7 @@ func (x *Video) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Video.ProtoReflect.Descriptor instead.
 func (*Video) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{47}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Video) GetMedia() *Media {
@@ -3481,7 +3790,7 @@ type Album struct {
 
 func (x *Album) Reset() {
 	*x = Album{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[48]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3493,7 +3802,7 @@ func (x *Album) String() string {
 func (*Album) ProtoMessage() {}
 
 func (x *Album) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[48]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3506,7 +3815,7 @@ func (x *Album) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Album.ProtoReflect.Descriptor instead.
 func (*Album) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{48}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *Album) GetItems() []*Album_Item {
@@ -3544,7 +3853,7 @@ type Post struct {
 
 func (x *Post) Reset() {
 	*x = Post{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[49]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3556,7 +3865,7 @@ func (x *Post) String() string {
 func (*Post) ProtoMessage() {}
 
 func (x *Post) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[49]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3569,7 +3878,7 @@ func (x *Post) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Post.ProtoReflect.Descriptor instead.
 func (*Post) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{49}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *Post) GetText() *Text {
@@ -3605,7 +3914,7 @@ type SharedPost struct {
 
 func (x *SharedPost) Reset() {
 	*x = SharedPost{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[50]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3617,7 +3926,7 @@ func (x *SharedPost) String() string {
 func (*SharedPost) ProtoMessage() {}
 
 func (x *SharedPost) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[50]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3630,7 +3939,7 @@ func (x *SharedPost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharedPost.ProtoReflect.Descriptor instead.
 func (*SharedPost) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{50}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *SharedPost) GetConversationId() uint64 {
@@ -3660,7 +3969,7 @@ type File struct {
 
 func (x *File) Reset() {
 	*x = File{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[51]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3672,7 +3981,7 @@ func (x *File) String() string {
 func (*File) ProtoMessage() {}
 
 func (x *File) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[51]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3685,7 +3994,7 @@ func (x *File) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use File.ProtoReflect.Descriptor instead.
 func (*File) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{51}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *File) GetMedia() *Media {
@@ -3735,7 +4044,7 @@ type AudioTags struct {
 
 func (x *AudioTags) Reset() {
 	*x = AudioTags{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[52]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3747,7 +4056,7 @@ func (x *AudioTags) String() string {
 func (*AudioTags) ProtoMessage() {}
 
 func (x *AudioTags) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[52]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3760,7 +4069,7 @@ func (x *AudioTags) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AudioTags.ProtoReflect.Descriptor instead.
 func (*AudioTags) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{52}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *AudioTags) GetTitle() string {
@@ -3797,7 +4106,7 @@ type Sticker struct {
 
 func (x *Sticker) Reset() {
 	*x = Sticker{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[53]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3809,7 +4118,7 @@ func (x *Sticker) String() string {
 func (*Sticker) ProtoMessage() {}
 
 func (x *Sticker) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[53]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3822,7 +4131,7 @@ func (x *Sticker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sticker.ProtoReflect.Descriptor instead.
 func (*Sticker) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{53}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *Sticker) GetMedia() *Media {
@@ -3862,7 +4171,7 @@ type Link struct {
 
 func (x *Link) Reset() {
 	*x = Link{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[54]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3874,7 +4183,7 @@ func (x *Link) String() string {
 func (*Link) ProtoMessage() {}
 
 func (x *Link) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[54]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3887,7 +4196,7 @@ func (x *Link) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Link.ProtoReflect.Descriptor instead.
 func (*Link) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{54}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *Link) GetUrl() string {
@@ -3951,7 +4260,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[55]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3963,7 +4272,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[55]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3976,7 +4285,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{55}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *Location) GetLatitude() float64 {
@@ -4019,7 +4328,7 @@ type LiveLocation struct {
 
 func (x *LiveLocation) Reset() {
 	*x = LiveLocation{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[56]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4031,7 +4340,7 @@ func (x *LiveLocation) String() string {
 func (*LiveLocation) ProtoMessage() {}
 
 func (x *LiveLocation) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[56]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4044,7 +4353,7 @@ func (x *LiveLocation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LiveLocation.ProtoReflect.Descriptor instead.
 func (*LiveLocation) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{56}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *LiveLocation) GetSeconds() uint32 {
@@ -4066,7 +4375,7 @@ type Contact struct {
 
 func (x *Contact) Reset() {
 	*x = Contact{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[57]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4078,7 +4387,7 @@ func (x *Contact) String() string {
 func (*Contact) ProtoMessage() {}
 
 func (x *Contact) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[57]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4091,7 +4400,7 @@ func (x *Contact) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Contact.ProtoReflect.Descriptor instead.
 func (*Contact) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{57}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *Contact) GetName() string {
@@ -4117,16 +4426,19 @@ func (x *Contact) GetUserId() string {
 
 // Custom is app-defined content. `type` is required, and determines the format of `data`.
 type Custom struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Type          string                 `protobuf:"bytes,1,opt,name=type,proto3" json:"type,omitempty"`
-	Data          string                 `protobuf:"bytes,2,opt,name=data,proto3" json:"data,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Type  string                 `protobuf:"bytes,1,opt,name=type,proto3" json:"type,omitempty"`
+	Data  string                 `protobuf:"bytes,2,opt,name=data,proto3" json:"data,omitempty"`
+	// Marks a command for the app's code. It is stored like any message, but is not displayed, pushed or counted
+	// as unread. An edit cannot change this field.
+	Quiet         bool `protobuf:"varint,3,opt,name=quiet,proto3" json:"quiet,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Custom) Reset() {
 	*x = Custom{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[58]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4138,7 +4450,7 @@ func (x *Custom) String() string {
 func (*Custom) ProtoMessage() {}
 
 func (x *Custom) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[58]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4151,7 +4463,7 @@ func (x *Custom) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Custom.ProtoReflect.Descriptor instead.
 func (*Custom) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{58}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *Custom) GetType() string {
@@ -4166,6 +4478,13 @@ func (x *Custom) GetData() string {
 		return x.Data
 	}
 	return ""
+}
+
+func (x *Custom) GetQuiet() bool {
+	if x != nil {
+		return x.Quiet
+	}
+	return false
 }
 
 // Forwarded describes the original of a forwarded message. It omits the source conversation, which the
@@ -4183,7 +4502,7 @@ type Forwarded struct {
 
 func (x *Forwarded) Reset() {
 	*x = Forwarded{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[59]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4195,7 +4514,7 @@ func (x *Forwarded) String() string {
 func (*Forwarded) ProtoMessage() {}
 
 func (x *Forwarded) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[59]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4208,7 +4527,7 @@ func (x *Forwarded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Forwarded.ProtoReflect.Descriptor instead.
 func (*Forwarded) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{59}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *Forwarded) GetBy() string {
@@ -4264,7 +4583,7 @@ type MessageSent struct {
 
 func (x *MessageSent) Reset() {
 	*x = MessageSent{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[60]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4276,7 +4595,7 @@ func (x *MessageSent) String() string {
 func (*MessageSent) ProtoMessage() {}
 
 func (x *MessageSent) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[60]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4289,7 +4608,7 @@ func (x *MessageSent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageSent.ProtoReflect.Descriptor instead.
 func (*MessageSent) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{60}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *MessageSent) GetContent() *Content {
@@ -4420,7 +4739,7 @@ type Generated struct {
 
 func (x *Generated) Reset() {
 	*x = Generated{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[61]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4432,7 +4751,7 @@ func (x *Generated) String() string {
 func (*Generated) ProtoMessage() {}
 
 func (x *Generated) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[61]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4445,7 +4764,7 @@ func (x *Generated) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Generated.ProtoReflect.Descriptor instead.
 func (*Generated) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{61}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *Generated) GetProvider() string {
@@ -4508,7 +4827,7 @@ type ForwardedCopies struct {
 
 func (x *ForwardedCopies) Reset() {
 	*x = ForwardedCopies{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[62]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4520,7 +4839,7 @@ func (x *ForwardedCopies) String() string {
 func (*ForwardedCopies) ProtoMessage() {}
 
 func (x *ForwardedCopies) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[62]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4533,7 +4852,7 @@ func (x *ForwardedCopies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardedCopies.ProtoReflect.Descriptor instead.
 func (*ForwardedCopies) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{62}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *ForwardedCopies) GetCopies() []*ForwardedCopy {
@@ -4553,7 +4872,7 @@ type ForwardedCopy struct {
 
 func (x *ForwardedCopy) Reset() {
 	*x = ForwardedCopy{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[63]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4565,7 +4884,7 @@ func (x *ForwardedCopy) String() string {
 func (*ForwardedCopy) ProtoMessage() {}
 
 func (x *ForwardedCopy) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[63]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4578,7 +4897,7 @@ func (x *ForwardedCopy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardedCopy.ProtoReflect.Descriptor instead.
 func (*ForwardedCopy) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{63}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *ForwardedCopy) GetConversationId() uint64 {
@@ -4606,7 +4925,7 @@ type ForwardedFrom struct {
 
 func (x *ForwardedFrom) Reset() {
 	*x = ForwardedFrom{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[64]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4618,7 +4937,7 @@ func (x *ForwardedFrom) String() string {
 func (*ForwardedFrom) ProtoMessage() {}
 
 func (x *ForwardedFrom) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[64]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4631,7 +4950,7 @@ func (x *ForwardedFrom) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardedFrom.ProtoReflect.Descriptor instead.
 func (*ForwardedFrom) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{64}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *ForwardedFrom) GetConversationId() uint64 {
@@ -4660,7 +4979,7 @@ type ForwardingEnded struct {
 
 func (x *ForwardingEnded) Reset() {
 	*x = ForwardingEnded{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[65]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4672,7 +4991,7 @@ func (x *ForwardingEnded) String() string {
 func (*ForwardingEnded) ProtoMessage() {}
 
 func (x *ForwardingEnded) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[65]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4685,7 +5004,7 @@ func (x *ForwardingEnded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardingEnded.ProtoReflect.Descriptor instead.
 func (*ForwardingEnded) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{65}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *ForwardingEnded) GetFrom() uint64 {
@@ -4715,7 +5034,7 @@ type MessageEdited struct {
 
 func (x *MessageEdited) Reset() {
 	*x = MessageEdited{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[66]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4727,7 +5046,7 @@ func (x *MessageEdited) String() string {
 func (*MessageEdited) ProtoMessage() {}
 
 func (x *MessageEdited) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[66]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4740,7 +5059,7 @@ func (x *MessageEdited) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageEdited.ProtoReflect.Descriptor instead.
 func (*MessageEdited) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{66}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *MessageEdited) GetSeq() uint64 {
@@ -4768,7 +5087,7 @@ type MessageRevoked struct {
 
 func (x *MessageRevoked) Reset() {
 	*x = MessageRevoked{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[67]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4780,7 +5099,7 @@ func (x *MessageRevoked) String() string {
 func (*MessageRevoked) ProtoMessage() {}
 
 func (x *MessageRevoked) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[67]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4793,7 +5112,7 @@ func (x *MessageRevoked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageRevoked.ProtoReflect.Descriptor instead.
 func (*MessageRevoked) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{67}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *MessageRevoked) GetSeq() uint64 {
@@ -4817,7 +5136,7 @@ type MessagesExpired struct {
 
 func (x *MessagesExpired) Reset() {
 	*x = MessagesExpired{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[68]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4829,7 +5148,7 @@ func (x *MessagesExpired) String() string {
 func (*MessagesExpired) ProtoMessage() {}
 
 func (x *MessagesExpired) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[68]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4842,7 +5161,7 @@ func (x *MessagesExpired) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessagesExpired.ProtoReflect.Descriptor instead.
 func (*MessagesExpired) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{68}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *MessagesExpired) GetFrom() uint64 {
@@ -4866,6 +5185,82 @@ func (x *MessagesExpired) GetMetadataOnly() bool {
 	return false
 }
 
+type ExportMessagesResponse_Item struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
+	At            int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds.
+	By            string                 `protobuf:"bytes,3,opt,name=by,proto3" json:"by,omitempty"`  // The author's user ID. Empty for a system message, an unsigned post or a deleted account.
+	Content       *Content               `protobuf:"bytes,4,opt,name=content,proto3" json:"content,omitempty"`
+	System        bool                   `protobuf:"varint,5,opt,name=system,proto3" json:"system,omitempty"` // As in MessageSent.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ExportMessagesResponse_Item) Reset() {
+	*x = ExportMessagesResponse_Item{}
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[72]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ExportMessagesResponse_Item) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ExportMessagesResponse_Item) ProtoMessage() {}
+
+func (x *ExportMessagesResponse_Item) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[72]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ExportMessagesResponse_Item.ProtoReflect.Descriptor instead.
+func (*ExportMessagesResponse_Item) Descriptor() ([]byte, []int) {
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{1, 0}
+}
+
+func (x *ExportMessagesResponse_Item) GetSeq() uint64 {
+	if x != nil {
+		return x.Seq
+	}
+	return 0
+}
+
+func (x *ExportMessagesResponse_Item) GetAt() int64 {
+	if x != nil {
+		return x.At
+	}
+	return 0
+}
+
+func (x *ExportMessagesResponse_Item) GetBy() string {
+	if x != nil {
+		return x.By
+	}
+	return ""
+}
+
+func (x *ExportMessagesResponse_Item) GetContent() *Content {
+	if x != nil {
+		return x.Content
+	}
+	return nil
+}
+
+func (x *ExportMessagesResponse_Item) GetSystem() bool {
+	if x != nil {
+		return x.System
+	}
+	return false
+}
+
 type Album_Item struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Types that are valid to be assigned to Type:
@@ -4879,7 +5274,7 @@ type Album_Item struct {
 
 func (x *Album_Item) Reset() {
 	*x = Album_Item{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[69]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4891,7 +5286,7 @@ func (x *Album_Item) String() string {
 func (*Album_Item) ProtoMessage() {}
 
 func (x *Album_Item) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[69]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4904,7 +5299,7 @@ func (x *Album_Item) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Album_Item.ProtoReflect.Descriptor instead.
 func (*Album_Item) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{48, 0}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{51, 0}
 }
 
 func (x *Album_Item) GetType() isAlbum_Item_Type {
@@ -4952,7 +5347,23 @@ var File_actors_feature_messages_messages_proto protoreflect.FileDescriptor
 
 const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\n" +
-	"&actors/feature/messages/messages.proto\x12\akith.v1\x1a actors/conversation/markup.proto\x1a\x16actors/pb/kernel.proto\x1a\x17actors/pb/options.proto\"\xae\x03\n" +
+	"&actors/feature/messages/messages.proto\x12\akith.v1\x1a actors/conversation/markup.proto\x1a\x16actors/pb/kernel.proto\x1a\x17actors/pb/options.proto\"\x82\x01\n" +
+	"\x15ExportMessagesRequest\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x14\n" +
+	"\x05since\x18\x02 \x01(\x03R\x05since\x12\x14\n" +
+	"\x05until\x18\x03 \x01(\x03R\x05until\x12\x14\n" +
+	"\x05after\x18\x04 \x01(\x04R\x05after\"\xa1\x02\n" +
+	"\x16ExportMessagesResponse\x12@\n" +
+	"\bmessages\x18\x01 \x03(\v2$.kith.v1.ExportMessagesResponse.ItemR\bmessages\x12\x16\n" +
+	"\x06direct\x18\x02 \x01(\bR\x06direct\x12\x19\n" +
+	"\buser_ids\x18\x03 \x03(\tR\auserIds\x12\x14\n" +
+	"\x05after\x18\x04 \x01(\x04R\x05after\x1a|\n" +
+	"\x04Item\x12\x10\n" +
+	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x0e\n" +
+	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x0e\n" +
+	"\x02by\x18\x03 \x01(\tR\x02by\x12*\n" +
+	"\acontent\x18\x04 \x01(\v2\x10.kith.v1.ContentR\acontent\x12\x16\n" +
+	"\x06system\x18\x05 \x01(\bR\x06system\"\xae\x03\n" +
 	"\vSendRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
@@ -4988,10 +5399,11 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\n" +
 	"FileSource\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
-	"\x03seq\x18\x02 \x01(\x04R\x03seq\"0\n" +
+	"\x03seq\x18\x02 \x01(\x04R\x03seq\"N\n" +
 	"\fSendResponse\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x0e\n" +
-	"\x02at\x18\x02 \x01(\x03R\x02at\"_\n" +
+	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x1c\n" +
+	"\trewritten\x18i \x01(\bR\trewritten\"_\n" +
 	"\x05Reply\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12!\n" +
 	"\fquote_offset\x18\x02 \x01(\rR\vquoteOffset\x12!\n" +
@@ -5052,13 +5464,14 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\acontent\x18\x04 \x01(\v2\x10.kith.v1.ContentB\x04\xb8\xb5\x18\x02R\acontent\x122\n" +
 	"\x06markup\x18\x05 \x01(\v2\x14.kith.v1.ReplyMarkupB\x04\xb8\xb5\x18\x01R\x06markup\" \n" +
 	"\fEditResponse\x12\x10\n" +
-	"\x03seq\x18\x01 \x01(\x04R\x03seq\"\x87\x01\n" +
+	"\x03seq\x18\x01 \x01(\x04R\x03seq\"\xae\x01\n" +
 	"\rRevokeRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x10\n" +
 	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x1c\n" +
-	"\x06reason\x18\x04 \x01(\tB\x04\xb8\xb5\x18\x05R\x06reason\"\"\n" +
+	"\x06reason\x18\x04 \x01(\tB\x04\xb8\xb5\x18\x05R\x06reason\x12%\n" +
+	"\x0eenforce_window\x18\x05 \x01(\bR\renforceWindow\"\"\n" +
 	"\x0eRevokeResponse\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\"\x16\n" +
 	"\x14MessageLimitsRequest\"\x8f\x02\n" +
@@ -5105,7 +5518,7 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"moreBefore\x12\x1d\n" +
 	"\n" +
 	"more_after\x18\x03 \x01(\bR\tmoreAfter\x12\x15\n" +
-	"\x06at_seq\x18\x04 \x01(\x04R\x05atSeq\"\x8e\x06\n" +
+	"\x06at_seq\x18\x04 \x01(\x04R\x05atSeq\"\xcb\x06\n" +
 	"\aContent\x12#\n" +
 	"\x04text\x18\x01 \x01(\v2\r.kith.v1.TextH\x00R\x04text\x12&\n" +
 	"\x05image\x18\x02 \x01(\v2\x0e.kith.v1.ImageH\x00R\x05image\x12&\n" +
@@ -5125,8 +5538,26 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"sharedPost\x122\n" +
 	"\tencrypted\x18\x10 \x01(\v2\x12.kith.v1.EncryptedH\x00R\tencrypted\x12,\n" +
 	"\ainvoice\x18F \x01(\v2\x10.kith.v1.InvoiceH\x00R\ainvoice\x12B\n" +
-	"\x0fpayment_receipt\x18G \x01(\v2\x17.kith.v1.PaymentReceiptH\x00R\x0epaymentReceiptB\x06\n" +
-	"\x04typeJ\x04\b\v\x10\f\"\x9a\x04\n" +
+	"\x0fpayment_receipt\x18G \x01(\v2\x17.kith.v1.PaymentReceiptH\x00R\x0epaymentReceipt\x12)\n" +
+	"\x04call\x18U \x01(\v2\x13.kith.v1.CallRecordH\x00R\x04call\x12\x10\n" +
+	"\x03ext\x18d \x01(\tR\x03extB\x06\n" +
+	"\x04typeJ\x04\b\v\x10\f\"\x8e\x02\n" +
+	"\n" +
+	"CallRecord\x12\x17\n" +
+	"\acall_id\x18\x01 \x01(\x04R\x06callId\x12\x14\n" +
+	"\x05video\x18\x02 \x01(\bR\x05video\x125\n" +
+	"\aoutcome\x18\x03 \x01(\x0e2\x1b.kith.v1.CallRecord.OutcomeR\aoutcome\x12)\n" +
+	"\x10duration_seconds\x18\x04 \x01(\rR\x0fdurationSeconds\"o\n" +
+	"\aOutcome\x12\x17\n" +
+	"\x13OUTCOME_UNSPECIFIED\x10\x00\x12\r\n" +
+	"\tCOMPLETED\x10\x01\x12\n" +
+	"\n" +
+	"\x06MISSED\x10\x02\x12\f\n" +
+	"\bCANCELED\x10\x03\x12\f\n" +
+	"\bDECLINED\x10\x04\x12\b\n" +
+	"\x04BUSY\x10\x05\x12\n" +
+	"\n" +
+	"\x06FAILED\x10\x06\"\x9a\x04\n" +
 	"\aInvoice\x12\x15\n" +
 	"\x06bot_id\x18\x01 \x01(\tR\x05botId\x12\x14\n" +
 	"\x05title\x18\x02 \x01(\tR\x05title\x12 \n" +
@@ -5251,10 +5682,11 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\aContact\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05phone\x18\x02 \x01(\tR\x05phone\x12\x17\n" +
-	"\auser_id\x18\x03 \x01(\tR\x06userId\"0\n" +
+	"\auser_id\x18\x03 \x01(\tR\x06userId\"F\n" +
 	"\x06Custom\x12\x12\n" +
 	"\x04type\x18\x01 \x01(\tR\x04type\x12\x12\n" +
-	"\x04data\x18\x02 \x01(\tR\x04data\"I\n" +
+	"\x04data\x18\x02 \x01(\tR\x04data\x12\x14\n" +
+	"\x05quiet\x18\x03 \x01(\bR\x05quiet\"I\n" +
 	"\tForwarded\x12\x0e\n" +
 	"\x02by\x18\x01 \x01(\tR\x02by\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x1c\n" +
@@ -5328,7 +5760,7 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\x0fMessagesExpired\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\x04R\x04from\x12\x18\n" +
 	"\athrough\x18\x02 \x01(\x04R\athrough\x12#\n" +
-	"\rmetadata_only\x18\x03 \x01(\bR\fmetadataOnly:\f\x92\xb5\x18\b\b\x13\x10\x02\x18\x01 \x012\x90\f\n" +
+	"\rmetadata_only\x18\x03 \x01(\bR\fmetadataOnly:\f\x92\xb5\x18\b\b\x13\x10\x02\x18\x01 \x012\xfd\f\n" +
 	"\bMessages\x12S\n" +
 	"\x04Send\x12\x14.kith.v1.SendRequest\x1a\x15.kith.v1.SendResponse\"\x1e\x8a\xb5\x18\x1a\b\x02\x12\x0fconversation_id@\x01p\x04\x98\x02\x02\x12Q\n" +
 	"\x04Edit\x12\x14.kith.v1.EditRequest\x1a\x15.kith.v1.EditResponse\"\x1c\x8a\xb5\x18\x18\b\x02\x12\x0fconversation_id@\x01\x98\x02\x02\x12X\n" +
@@ -5345,7 +5777,8 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\x10RevokeCopiesPage\x12 .kith.v1.RevokeCopiesPageRequest\x1a!.kith.v1.RevokeCopiesPageResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12b\n" +
 	"\x0fEraseCopiesPage\x12\x1f.kith.v1.EraseCopiesPageRequest\x1a .kith.v1.EraseCopiesPageResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12T\n" +
 	"\x06Limits\x12\x1d.kith.v1.MessageLimitsRequest\x1a\x1e.kith.v1.MessageLimitsResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12Z\n" +
-	"\aHistory\x12\x17.kith.v1.HistoryRequest\x1a\x18.kith.v1.HistoryResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01B\x14\xa0\xb6\x18\x01Z\x0ekith/actors/pbb\x06proto3"
+	"\aHistory\x12\x17.kith.v1.HistoryRequest\x1a\x18.kith.v1.HistoryResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12k\n" +
+	"\x06Export\x12\x1e.kith.v1.ExportMessagesRequest\x1a\x1f.kith.v1.ExportMessagesResponse\" \x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id(\x01@\x01p\x01\x90\x02\x01B\x14\xa0\xb6\x18\x01Z\x0ekith/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_messages_messages_proto_rawDescOnce sync.Once
@@ -5359,186 +5792,197 @@ func file_actors_feature_messages_messages_proto_rawDescGZIP() []byte {
 	return file_actors_feature_messages_messages_proto_rawDescData
 }
 
-var file_actors_feature_messages_messages_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_actors_feature_messages_messages_proto_msgTypes = make([]protoimpl.MessageInfo, 70)
+var file_actors_feature_messages_messages_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
+var file_actors_feature_messages_messages_proto_msgTypes = make([]protoimpl.MessageInfo, 74)
 var file_actors_feature_messages_messages_proto_goTypes = []any{
-	(Readers_Kind)(0),                // 0: kith.v1.Readers.Kind
-	(Generated_Ending)(0),            // 1: kith.v1.Generated.Ending
-	(*SendRequest)(nil),              // 2: kith.v1.SendRequest
-	(*ViaBot)(nil),                   // 3: kith.v1.ViaBot
-	(*Readers)(nil),                  // 4: kith.v1.Readers
-	(*FileSource)(nil),               // 5: kith.v1.FileSource
-	(*SendResponse)(nil),             // 6: kith.v1.SendResponse
-	(*Reply)(nil),                    // 7: kith.v1.Reply
-	(*ForwardRequest)(nil),           // 8: kith.v1.ForwardRequest
-	(*ForwardResponse)(nil),          // 9: kith.v1.ForwardResponse
-	(*ReadForForwardRequest)(nil),    // 10: kith.v1.ReadForForwardRequest
-	(*ReadForForwardResponse)(nil),   // 11: kith.v1.ReadForForwardResponse
-	(*ForwardedMessage)(nil),         // 12: kith.v1.ForwardedMessage
-	(*IsProtectedRequest)(nil),       // 13: kith.v1.IsProtectedRequest
-	(*IsProtectedResponse)(nil),      // 14: kith.v1.IsProtectedResponse
-	(*MayAttributeRequest)(nil),      // 15: kith.v1.MayAttributeRequest
-	(*MayAttributeResponse)(nil),     // 16: kith.v1.MayAttributeResponse
-	(*RecordCopiesRequest)(nil),      // 17: kith.v1.RecordCopiesRequest
-	(*RecordCopiesResponse)(nil),     // 18: kith.v1.RecordCopiesResponse
-	(*RevokeCopiesRequest)(nil),      // 19: kith.v1.RevokeCopiesRequest
-	(*RevokeCopiesResponse)(nil),     // 20: kith.v1.RevokeCopiesResponse
-	(*RevokeCopiesPageRequest)(nil),  // 21: kith.v1.RevokeCopiesPageRequest
-	(*RevokeCopiesPageResponse)(nil), // 22: kith.v1.RevokeCopiesPageResponse
-	(*EraseCopiesPageRequest)(nil),   // 23: kith.v1.EraseCopiesPageRequest
-	(*EraseCopiesPageResponse)(nil),  // 24: kith.v1.EraseCopiesPageResponse
-	(*EditRequest)(nil),              // 25: kith.v1.EditRequest
-	(*EditResponse)(nil),             // 26: kith.v1.EditResponse
-	(*RevokeRequest)(nil),            // 27: kith.v1.RevokeRequest
-	(*RevokeResponse)(nil),           // 28: kith.v1.RevokeResponse
-	(*MessageLimitsRequest)(nil),     // 29: kith.v1.MessageLimitsRequest
-	(*MessageLimitsResponse)(nil),    // 30: kith.v1.MessageLimitsResponse
-	(*DeleteRequest)(nil),            // 31: kith.v1.DeleteRequest
-	(*DeleteResponse)(nil),           // 32: kith.v1.DeleteResponse
-	(*ClearHistoryRequest)(nil),      // 33: kith.v1.ClearHistoryRequest
-	(*ClearHistoryResponse)(nil),     // 34: kith.v1.ClearHistoryResponse
-	(*EraseClearedPageRequest)(nil),  // 35: kith.v1.EraseClearedPageRequest
-	(*EraseClearedPageResponse)(nil), // 36: kith.v1.EraseClearedPageResponse
-	(*HistoryRequest)(nil),           // 37: kith.v1.HistoryRequest
-	(*HistoryResponse)(nil),          // 38: kith.v1.HistoryResponse
-	(*Content)(nil),                  // 39: kith.v1.Content
-	(*Invoice)(nil),                  // 40: kith.v1.Invoice
-	(*LabeledPrice)(nil),             // 41: kith.v1.LabeledPrice
-	(*PaymentReceipt)(nil),           // 42: kith.v1.PaymentReceipt
-	(*Encrypted)(nil),                // 43: kith.v1.Encrypted
-	(*Text)(nil),                     // 44: kith.v1.Text
-	(*TextEntity)(nil),               // 45: kith.v1.TextEntity
-	(*Media)(nil),                    // 46: kith.v1.Media
-	(*Image)(nil),                    // 47: kith.v1.Image
-	(*Voice)(nil),                    // 48: kith.v1.Voice
-	(*Video)(nil),                    // 49: kith.v1.Video
-	(*Album)(nil),                    // 50: kith.v1.Album
-	(*Post)(nil),                     // 51: kith.v1.Post
-	(*SharedPost)(nil),               // 52: kith.v1.SharedPost
-	(*File)(nil),                     // 53: kith.v1.File
-	(*AudioTags)(nil),                // 54: kith.v1.AudioTags
-	(*Sticker)(nil),                  // 55: kith.v1.Sticker
-	(*Link)(nil),                     // 56: kith.v1.Link
-	(*Location)(nil),                 // 57: kith.v1.Location
-	(*LiveLocation)(nil),             // 58: kith.v1.LiveLocation
-	(*Contact)(nil),                  // 59: kith.v1.Contact
-	(*Custom)(nil),                   // 60: kith.v1.Custom
-	(*Forwarded)(nil),                // 61: kith.v1.Forwarded
-	(*MessageSent)(nil),              // 62: kith.v1.MessageSent
-	(*Generated)(nil),                // 63: kith.v1.Generated
-	(*ForwardedCopies)(nil),          // 64: kith.v1.ForwardedCopies
-	(*ForwardedCopy)(nil),            // 65: kith.v1.ForwardedCopy
-	(*ForwardedFrom)(nil),            // 66: kith.v1.ForwardedFrom
-	(*ForwardingEnded)(nil),          // 67: kith.v1.ForwardingEnded
-	(*MessageEdited)(nil),            // 68: kith.v1.MessageEdited
-	(*MessageRevoked)(nil),           // 69: kith.v1.MessageRevoked
-	(*MessagesExpired)(nil),          // 70: kith.v1.MessagesExpired
-	(*Album_Item)(nil),               // 71: kith.v1.Album.Item
-	(*ReplyMarkup)(nil),              // 72: kith.v1.ReplyMarkup
-	(*Event)(nil),                    // 73: kith.v1.Event
+	(Readers_Kind)(0),                   // 0: kith.v1.Readers.Kind
+	(CallRecord_Outcome)(0),             // 1: kith.v1.CallRecord.Outcome
+	(Generated_Ending)(0),               // 2: kith.v1.Generated.Ending
+	(*ExportMessagesRequest)(nil),       // 3: kith.v1.ExportMessagesRequest
+	(*ExportMessagesResponse)(nil),      // 4: kith.v1.ExportMessagesResponse
+	(*SendRequest)(nil),                 // 5: kith.v1.SendRequest
+	(*ViaBot)(nil),                      // 6: kith.v1.ViaBot
+	(*Readers)(nil),                     // 7: kith.v1.Readers
+	(*FileSource)(nil),                  // 8: kith.v1.FileSource
+	(*SendResponse)(nil),                // 9: kith.v1.SendResponse
+	(*Reply)(nil),                       // 10: kith.v1.Reply
+	(*ForwardRequest)(nil),              // 11: kith.v1.ForwardRequest
+	(*ForwardResponse)(nil),             // 12: kith.v1.ForwardResponse
+	(*ReadForForwardRequest)(nil),       // 13: kith.v1.ReadForForwardRequest
+	(*ReadForForwardResponse)(nil),      // 14: kith.v1.ReadForForwardResponse
+	(*ForwardedMessage)(nil),            // 15: kith.v1.ForwardedMessage
+	(*IsProtectedRequest)(nil),          // 16: kith.v1.IsProtectedRequest
+	(*IsProtectedResponse)(nil),         // 17: kith.v1.IsProtectedResponse
+	(*MayAttributeRequest)(nil),         // 18: kith.v1.MayAttributeRequest
+	(*MayAttributeResponse)(nil),        // 19: kith.v1.MayAttributeResponse
+	(*RecordCopiesRequest)(nil),         // 20: kith.v1.RecordCopiesRequest
+	(*RecordCopiesResponse)(nil),        // 21: kith.v1.RecordCopiesResponse
+	(*RevokeCopiesRequest)(nil),         // 22: kith.v1.RevokeCopiesRequest
+	(*RevokeCopiesResponse)(nil),        // 23: kith.v1.RevokeCopiesResponse
+	(*RevokeCopiesPageRequest)(nil),     // 24: kith.v1.RevokeCopiesPageRequest
+	(*RevokeCopiesPageResponse)(nil),    // 25: kith.v1.RevokeCopiesPageResponse
+	(*EraseCopiesPageRequest)(nil),      // 26: kith.v1.EraseCopiesPageRequest
+	(*EraseCopiesPageResponse)(nil),     // 27: kith.v1.EraseCopiesPageResponse
+	(*EditRequest)(nil),                 // 28: kith.v1.EditRequest
+	(*EditResponse)(nil),                // 29: kith.v1.EditResponse
+	(*RevokeRequest)(nil),               // 30: kith.v1.RevokeRequest
+	(*RevokeResponse)(nil),              // 31: kith.v1.RevokeResponse
+	(*MessageLimitsRequest)(nil),        // 32: kith.v1.MessageLimitsRequest
+	(*MessageLimitsResponse)(nil),       // 33: kith.v1.MessageLimitsResponse
+	(*DeleteRequest)(nil),               // 34: kith.v1.DeleteRequest
+	(*DeleteResponse)(nil),              // 35: kith.v1.DeleteResponse
+	(*ClearHistoryRequest)(nil),         // 36: kith.v1.ClearHistoryRequest
+	(*ClearHistoryResponse)(nil),        // 37: kith.v1.ClearHistoryResponse
+	(*EraseClearedPageRequest)(nil),     // 38: kith.v1.EraseClearedPageRequest
+	(*EraseClearedPageResponse)(nil),    // 39: kith.v1.EraseClearedPageResponse
+	(*HistoryRequest)(nil),              // 40: kith.v1.HistoryRequest
+	(*HistoryResponse)(nil),             // 41: kith.v1.HistoryResponse
+	(*Content)(nil),                     // 42: kith.v1.Content
+	(*CallRecord)(nil),                  // 43: kith.v1.CallRecord
+	(*Invoice)(nil),                     // 44: kith.v1.Invoice
+	(*LabeledPrice)(nil),                // 45: kith.v1.LabeledPrice
+	(*PaymentReceipt)(nil),              // 46: kith.v1.PaymentReceipt
+	(*Encrypted)(nil),                   // 47: kith.v1.Encrypted
+	(*Text)(nil),                        // 48: kith.v1.Text
+	(*TextEntity)(nil),                  // 49: kith.v1.TextEntity
+	(*Media)(nil),                       // 50: kith.v1.Media
+	(*Image)(nil),                       // 51: kith.v1.Image
+	(*Voice)(nil),                       // 52: kith.v1.Voice
+	(*Video)(nil),                       // 53: kith.v1.Video
+	(*Album)(nil),                       // 54: kith.v1.Album
+	(*Post)(nil),                        // 55: kith.v1.Post
+	(*SharedPost)(nil),                  // 56: kith.v1.SharedPost
+	(*File)(nil),                        // 57: kith.v1.File
+	(*AudioTags)(nil),                   // 58: kith.v1.AudioTags
+	(*Sticker)(nil),                     // 59: kith.v1.Sticker
+	(*Link)(nil),                        // 60: kith.v1.Link
+	(*Location)(nil),                    // 61: kith.v1.Location
+	(*LiveLocation)(nil),                // 62: kith.v1.LiveLocation
+	(*Contact)(nil),                     // 63: kith.v1.Contact
+	(*Custom)(nil),                      // 64: kith.v1.Custom
+	(*Forwarded)(nil),                   // 65: kith.v1.Forwarded
+	(*MessageSent)(nil),                 // 66: kith.v1.MessageSent
+	(*Generated)(nil),                   // 67: kith.v1.Generated
+	(*ForwardedCopies)(nil),             // 68: kith.v1.ForwardedCopies
+	(*ForwardedCopy)(nil),               // 69: kith.v1.ForwardedCopy
+	(*ForwardedFrom)(nil),               // 70: kith.v1.ForwardedFrom
+	(*ForwardingEnded)(nil),             // 71: kith.v1.ForwardingEnded
+	(*MessageEdited)(nil),               // 72: kith.v1.MessageEdited
+	(*MessageRevoked)(nil),              // 73: kith.v1.MessageRevoked
+	(*MessagesExpired)(nil),             // 74: kith.v1.MessagesExpired
+	(*ExportMessagesResponse_Item)(nil), // 75: kith.v1.ExportMessagesResponse.Item
+	(*Album_Item)(nil),                  // 76: kith.v1.Album.Item
+	(*ReplyMarkup)(nil),                 // 77: kith.v1.ReplyMarkup
+	(*Event)(nil),                       // 78: kith.v1.Event
 }
 var file_actors_feature_messages_messages_proto_depIdxs = []int32{
-	39, // 0: kith.v1.SendRequest.content:type_name -> kith.v1.Content
-	7,  // 1: kith.v1.SendRequest.reply:type_name -> kith.v1.Reply
-	4,  // 2: kith.v1.SendRequest.readers:type_name -> kith.v1.Readers
-	5,  // 3: kith.v1.SendRequest.file_source:type_name -> kith.v1.FileSource
-	72, // 4: kith.v1.SendRequest.markup:type_name -> kith.v1.ReplyMarkup
-	3,  // 5: kith.v1.SendRequest.via:type_name -> kith.v1.ViaBot
-	72, // 6: kith.v1.ViaBot.markup:type_name -> kith.v1.ReplyMarkup
-	0,  // 7: kith.v1.Readers.kind:type_name -> kith.v1.Readers.Kind
-	12, // 8: kith.v1.ReadForForwardResponse.messages:type_name -> kith.v1.ForwardedMessage
-	39, // 9: kith.v1.ForwardedMessage.content:type_name -> kith.v1.Content
-	61, // 10: kith.v1.ForwardedMessage.forwarded:type_name -> kith.v1.Forwarded
-	63, // 11: kith.v1.ForwardedMessage.generated:type_name -> kith.v1.Generated
-	65, // 12: kith.v1.RecordCopiesRequest.copies:type_name -> kith.v1.ForwardedCopy
-	39, // 13: kith.v1.EditRequest.content:type_name -> kith.v1.Content
-	72, // 14: kith.v1.EditRequest.markup:type_name -> kith.v1.ReplyMarkup
-	73, // 15: kith.v1.HistoryResponse.events:type_name -> kith.v1.Event
-	44, // 16: kith.v1.Content.text:type_name -> kith.v1.Text
-	47, // 17: kith.v1.Content.image:type_name -> kith.v1.Image
-	48, // 18: kith.v1.Content.voice:type_name -> kith.v1.Voice
-	49, // 19: kith.v1.Content.video:type_name -> kith.v1.Video
-	53, // 20: kith.v1.Content.file:type_name -> kith.v1.File
-	55, // 21: kith.v1.Content.sticker:type_name -> kith.v1.Sticker
-	56, // 22: kith.v1.Content.link:type_name -> kith.v1.Link
-	57, // 23: kith.v1.Content.location:type_name -> kith.v1.Location
-	59, // 24: kith.v1.Content.contact:type_name -> kith.v1.Contact
-	60, // 25: kith.v1.Content.custom:type_name -> kith.v1.Custom
-	50, // 26: kith.v1.Content.album:type_name -> kith.v1.Album
-	58, // 27: kith.v1.Content.live:type_name -> kith.v1.LiveLocation
-	51, // 28: kith.v1.Content.post:type_name -> kith.v1.Post
-	52, // 29: kith.v1.Content.shared_post:type_name -> kith.v1.SharedPost
-	43, // 30: kith.v1.Content.encrypted:type_name -> kith.v1.Encrypted
-	40, // 31: kith.v1.Content.invoice:type_name -> kith.v1.Invoice
-	42, // 32: kith.v1.Content.payment_receipt:type_name -> kith.v1.PaymentReceipt
-	47, // 33: kith.v1.Invoice.photo:type_name -> kith.v1.Image
-	41, // 34: kith.v1.Invoice.prices:type_name -> kith.v1.LabeledPrice
-	45, // 35: kith.v1.Text.entities:type_name -> kith.v1.TextEntity
-	56, // 36: kith.v1.Text.preview:type_name -> kith.v1.Link
-	46, // 37: kith.v1.Image.media:type_name -> kith.v1.Media
-	45, // 38: kith.v1.Image.caption_entities:type_name -> kith.v1.TextEntity
-	46, // 39: kith.v1.Voice.media:type_name -> kith.v1.Media
-	45, // 40: kith.v1.Voice.caption_entities:type_name -> kith.v1.TextEntity
-	46, // 41: kith.v1.Video.media:type_name -> kith.v1.Media
-	47, // 42: kith.v1.Video.poster:type_name -> kith.v1.Image
-	45, // 43: kith.v1.Video.caption_entities:type_name -> kith.v1.TextEntity
-	71, // 44: kith.v1.Album.items:type_name -> kith.v1.Album.Item
-	45, // 45: kith.v1.Album.caption_entities:type_name -> kith.v1.TextEntity
-	44, // 46: kith.v1.Post.text:type_name -> kith.v1.Text
-	71, // 47: kith.v1.Post.items:type_name -> kith.v1.Album.Item
-	56, // 48: kith.v1.Post.link:type_name -> kith.v1.Link
-	46, // 49: kith.v1.File.media:type_name -> kith.v1.Media
-	45, // 50: kith.v1.File.caption_entities:type_name -> kith.v1.TextEntity
-	54, // 51: kith.v1.File.audio:type_name -> kith.v1.AudioTags
-	46, // 52: kith.v1.Sticker.media:type_name -> kith.v1.Media
-	46, // 53: kith.v1.Link.media:type_name -> kith.v1.Media
-	39, // 54: kith.v1.MessageSent.content:type_name -> kith.v1.Content
-	62, // 55: kith.v1.MessageSent.replied:type_name -> kith.v1.MessageSent
-	61, // 56: kith.v1.MessageSent.forwarded:type_name -> kith.v1.Forwarded
-	63, // 57: kith.v1.MessageSent.generated:type_name -> kith.v1.Generated
-	72, // 58: kith.v1.MessageSent.markup:type_name -> kith.v1.ReplyMarkup
-	1,  // 59: kith.v1.Generated.ending:type_name -> kith.v1.Generated.Ending
-	65, // 60: kith.v1.ForwardedCopies.copies:type_name -> kith.v1.ForwardedCopy
-	62, // 61: kith.v1.MessageEdited.message:type_name -> kith.v1.MessageSent
-	47, // 62: kith.v1.Album.Item.image:type_name -> kith.v1.Image
-	49, // 63: kith.v1.Album.Item.video:type_name -> kith.v1.Video
-	2,  // 64: kith.v1.Messages.Send:input_type -> kith.v1.SendRequest
-	25, // 65: kith.v1.Messages.Edit:input_type -> kith.v1.EditRequest
-	27, // 66: kith.v1.Messages.Revoke:input_type -> kith.v1.RevokeRequest
-	31, // 67: kith.v1.Messages.Delete:input_type -> kith.v1.DeleteRequest
-	33, // 68: kith.v1.Messages.ClearHistory:input_type -> kith.v1.ClearHistoryRequest
-	35, // 69: kith.v1.Messages.EraseClearedPage:input_type -> kith.v1.EraseClearedPageRequest
-	8,  // 70: kith.v1.Messages.Forward:input_type -> kith.v1.ForwardRequest
-	10, // 71: kith.v1.Messages.ReadForForward:input_type -> kith.v1.ReadForForwardRequest
-	13, // 72: kith.v1.Messages.IsProtected:input_type -> kith.v1.IsProtectedRequest
-	15, // 73: kith.v1.Messages.MayAttribute:input_type -> kith.v1.MayAttributeRequest
-	17, // 74: kith.v1.Messages.RecordCopies:input_type -> kith.v1.RecordCopiesRequest
-	19, // 75: kith.v1.Messages.RevokeCopies:input_type -> kith.v1.RevokeCopiesRequest
-	21, // 76: kith.v1.Messages.RevokeCopiesPage:input_type -> kith.v1.RevokeCopiesPageRequest
-	23, // 77: kith.v1.Messages.EraseCopiesPage:input_type -> kith.v1.EraseCopiesPageRequest
-	29, // 78: kith.v1.Messages.Limits:input_type -> kith.v1.MessageLimitsRequest
-	37, // 79: kith.v1.Messages.History:input_type -> kith.v1.HistoryRequest
-	6,  // 80: kith.v1.Messages.Send:output_type -> kith.v1.SendResponse
-	26, // 81: kith.v1.Messages.Edit:output_type -> kith.v1.EditResponse
-	28, // 82: kith.v1.Messages.Revoke:output_type -> kith.v1.RevokeResponse
-	32, // 83: kith.v1.Messages.Delete:output_type -> kith.v1.DeleteResponse
-	34, // 84: kith.v1.Messages.ClearHistory:output_type -> kith.v1.ClearHistoryResponse
-	36, // 85: kith.v1.Messages.EraseClearedPage:output_type -> kith.v1.EraseClearedPageResponse
-	9,  // 86: kith.v1.Messages.Forward:output_type -> kith.v1.ForwardResponse
-	11, // 87: kith.v1.Messages.ReadForForward:output_type -> kith.v1.ReadForForwardResponse
-	14, // 88: kith.v1.Messages.IsProtected:output_type -> kith.v1.IsProtectedResponse
-	16, // 89: kith.v1.Messages.MayAttribute:output_type -> kith.v1.MayAttributeResponse
-	18, // 90: kith.v1.Messages.RecordCopies:output_type -> kith.v1.RecordCopiesResponse
-	20, // 91: kith.v1.Messages.RevokeCopies:output_type -> kith.v1.RevokeCopiesResponse
-	22, // 92: kith.v1.Messages.RevokeCopiesPage:output_type -> kith.v1.RevokeCopiesPageResponse
-	24, // 93: kith.v1.Messages.EraseCopiesPage:output_type -> kith.v1.EraseCopiesPageResponse
-	30, // 94: kith.v1.Messages.Limits:output_type -> kith.v1.MessageLimitsResponse
-	38, // 95: kith.v1.Messages.History:output_type -> kith.v1.HistoryResponse
-	80, // [80:96] is the sub-list for method output_type
-	64, // [64:80] is the sub-list for method input_type
-	64, // [64:64] is the sub-list for extension type_name
-	64, // [64:64] is the sub-list for extension extendee
-	0,  // [0:64] is the sub-list for field type_name
+	75, // 0: kith.v1.ExportMessagesResponse.messages:type_name -> kith.v1.ExportMessagesResponse.Item
+	42, // 1: kith.v1.SendRequest.content:type_name -> kith.v1.Content
+	10, // 2: kith.v1.SendRequest.reply:type_name -> kith.v1.Reply
+	7,  // 3: kith.v1.SendRequest.readers:type_name -> kith.v1.Readers
+	8,  // 4: kith.v1.SendRequest.file_source:type_name -> kith.v1.FileSource
+	77, // 5: kith.v1.SendRequest.markup:type_name -> kith.v1.ReplyMarkup
+	6,  // 6: kith.v1.SendRequest.via:type_name -> kith.v1.ViaBot
+	77, // 7: kith.v1.ViaBot.markup:type_name -> kith.v1.ReplyMarkup
+	0,  // 8: kith.v1.Readers.kind:type_name -> kith.v1.Readers.Kind
+	15, // 9: kith.v1.ReadForForwardResponse.messages:type_name -> kith.v1.ForwardedMessage
+	42, // 10: kith.v1.ForwardedMessage.content:type_name -> kith.v1.Content
+	65, // 11: kith.v1.ForwardedMessage.forwarded:type_name -> kith.v1.Forwarded
+	67, // 12: kith.v1.ForwardedMessage.generated:type_name -> kith.v1.Generated
+	69, // 13: kith.v1.RecordCopiesRequest.copies:type_name -> kith.v1.ForwardedCopy
+	42, // 14: kith.v1.EditRequest.content:type_name -> kith.v1.Content
+	77, // 15: kith.v1.EditRequest.markup:type_name -> kith.v1.ReplyMarkup
+	78, // 16: kith.v1.HistoryResponse.events:type_name -> kith.v1.Event
+	48, // 17: kith.v1.Content.text:type_name -> kith.v1.Text
+	51, // 18: kith.v1.Content.image:type_name -> kith.v1.Image
+	52, // 19: kith.v1.Content.voice:type_name -> kith.v1.Voice
+	53, // 20: kith.v1.Content.video:type_name -> kith.v1.Video
+	57, // 21: kith.v1.Content.file:type_name -> kith.v1.File
+	59, // 22: kith.v1.Content.sticker:type_name -> kith.v1.Sticker
+	60, // 23: kith.v1.Content.link:type_name -> kith.v1.Link
+	61, // 24: kith.v1.Content.location:type_name -> kith.v1.Location
+	63, // 25: kith.v1.Content.contact:type_name -> kith.v1.Contact
+	64, // 26: kith.v1.Content.custom:type_name -> kith.v1.Custom
+	54, // 27: kith.v1.Content.album:type_name -> kith.v1.Album
+	62, // 28: kith.v1.Content.live:type_name -> kith.v1.LiveLocation
+	55, // 29: kith.v1.Content.post:type_name -> kith.v1.Post
+	56, // 30: kith.v1.Content.shared_post:type_name -> kith.v1.SharedPost
+	47, // 31: kith.v1.Content.encrypted:type_name -> kith.v1.Encrypted
+	44, // 32: kith.v1.Content.invoice:type_name -> kith.v1.Invoice
+	46, // 33: kith.v1.Content.payment_receipt:type_name -> kith.v1.PaymentReceipt
+	43, // 34: kith.v1.Content.call:type_name -> kith.v1.CallRecord
+	1,  // 35: kith.v1.CallRecord.outcome:type_name -> kith.v1.CallRecord.Outcome
+	51, // 36: kith.v1.Invoice.photo:type_name -> kith.v1.Image
+	45, // 37: kith.v1.Invoice.prices:type_name -> kith.v1.LabeledPrice
+	49, // 38: kith.v1.Text.entities:type_name -> kith.v1.TextEntity
+	60, // 39: kith.v1.Text.preview:type_name -> kith.v1.Link
+	50, // 40: kith.v1.Image.media:type_name -> kith.v1.Media
+	49, // 41: kith.v1.Image.caption_entities:type_name -> kith.v1.TextEntity
+	50, // 42: kith.v1.Voice.media:type_name -> kith.v1.Media
+	49, // 43: kith.v1.Voice.caption_entities:type_name -> kith.v1.TextEntity
+	50, // 44: kith.v1.Video.media:type_name -> kith.v1.Media
+	51, // 45: kith.v1.Video.poster:type_name -> kith.v1.Image
+	49, // 46: kith.v1.Video.caption_entities:type_name -> kith.v1.TextEntity
+	76, // 47: kith.v1.Album.items:type_name -> kith.v1.Album.Item
+	49, // 48: kith.v1.Album.caption_entities:type_name -> kith.v1.TextEntity
+	48, // 49: kith.v1.Post.text:type_name -> kith.v1.Text
+	76, // 50: kith.v1.Post.items:type_name -> kith.v1.Album.Item
+	60, // 51: kith.v1.Post.link:type_name -> kith.v1.Link
+	50, // 52: kith.v1.File.media:type_name -> kith.v1.Media
+	49, // 53: kith.v1.File.caption_entities:type_name -> kith.v1.TextEntity
+	58, // 54: kith.v1.File.audio:type_name -> kith.v1.AudioTags
+	50, // 55: kith.v1.Sticker.media:type_name -> kith.v1.Media
+	50, // 56: kith.v1.Link.media:type_name -> kith.v1.Media
+	42, // 57: kith.v1.MessageSent.content:type_name -> kith.v1.Content
+	66, // 58: kith.v1.MessageSent.replied:type_name -> kith.v1.MessageSent
+	65, // 59: kith.v1.MessageSent.forwarded:type_name -> kith.v1.Forwarded
+	67, // 60: kith.v1.MessageSent.generated:type_name -> kith.v1.Generated
+	77, // 61: kith.v1.MessageSent.markup:type_name -> kith.v1.ReplyMarkup
+	2,  // 62: kith.v1.Generated.ending:type_name -> kith.v1.Generated.Ending
+	69, // 63: kith.v1.ForwardedCopies.copies:type_name -> kith.v1.ForwardedCopy
+	66, // 64: kith.v1.MessageEdited.message:type_name -> kith.v1.MessageSent
+	42, // 65: kith.v1.ExportMessagesResponse.Item.content:type_name -> kith.v1.Content
+	51, // 66: kith.v1.Album.Item.image:type_name -> kith.v1.Image
+	53, // 67: kith.v1.Album.Item.video:type_name -> kith.v1.Video
+	5,  // 68: kith.v1.Messages.Send:input_type -> kith.v1.SendRequest
+	28, // 69: kith.v1.Messages.Edit:input_type -> kith.v1.EditRequest
+	30, // 70: kith.v1.Messages.Revoke:input_type -> kith.v1.RevokeRequest
+	34, // 71: kith.v1.Messages.Delete:input_type -> kith.v1.DeleteRequest
+	36, // 72: kith.v1.Messages.ClearHistory:input_type -> kith.v1.ClearHistoryRequest
+	38, // 73: kith.v1.Messages.EraseClearedPage:input_type -> kith.v1.EraseClearedPageRequest
+	11, // 74: kith.v1.Messages.Forward:input_type -> kith.v1.ForwardRequest
+	13, // 75: kith.v1.Messages.ReadForForward:input_type -> kith.v1.ReadForForwardRequest
+	16, // 76: kith.v1.Messages.IsProtected:input_type -> kith.v1.IsProtectedRequest
+	18, // 77: kith.v1.Messages.MayAttribute:input_type -> kith.v1.MayAttributeRequest
+	20, // 78: kith.v1.Messages.RecordCopies:input_type -> kith.v1.RecordCopiesRequest
+	22, // 79: kith.v1.Messages.RevokeCopies:input_type -> kith.v1.RevokeCopiesRequest
+	24, // 80: kith.v1.Messages.RevokeCopiesPage:input_type -> kith.v1.RevokeCopiesPageRequest
+	26, // 81: kith.v1.Messages.EraseCopiesPage:input_type -> kith.v1.EraseCopiesPageRequest
+	32, // 82: kith.v1.Messages.Limits:input_type -> kith.v1.MessageLimitsRequest
+	40, // 83: kith.v1.Messages.History:input_type -> kith.v1.HistoryRequest
+	3,  // 84: kith.v1.Messages.Export:input_type -> kith.v1.ExportMessagesRequest
+	9,  // 85: kith.v1.Messages.Send:output_type -> kith.v1.SendResponse
+	29, // 86: kith.v1.Messages.Edit:output_type -> kith.v1.EditResponse
+	31, // 87: kith.v1.Messages.Revoke:output_type -> kith.v1.RevokeResponse
+	35, // 88: kith.v1.Messages.Delete:output_type -> kith.v1.DeleteResponse
+	37, // 89: kith.v1.Messages.ClearHistory:output_type -> kith.v1.ClearHistoryResponse
+	39, // 90: kith.v1.Messages.EraseClearedPage:output_type -> kith.v1.EraseClearedPageResponse
+	12, // 91: kith.v1.Messages.Forward:output_type -> kith.v1.ForwardResponse
+	14, // 92: kith.v1.Messages.ReadForForward:output_type -> kith.v1.ReadForForwardResponse
+	17, // 93: kith.v1.Messages.IsProtected:output_type -> kith.v1.IsProtectedResponse
+	19, // 94: kith.v1.Messages.MayAttribute:output_type -> kith.v1.MayAttributeResponse
+	21, // 95: kith.v1.Messages.RecordCopies:output_type -> kith.v1.RecordCopiesResponse
+	23, // 96: kith.v1.Messages.RevokeCopies:output_type -> kith.v1.RevokeCopiesResponse
+	25, // 97: kith.v1.Messages.RevokeCopiesPage:output_type -> kith.v1.RevokeCopiesPageResponse
+	27, // 98: kith.v1.Messages.EraseCopiesPage:output_type -> kith.v1.EraseCopiesPageResponse
+	33, // 99: kith.v1.Messages.Limits:output_type -> kith.v1.MessageLimitsResponse
+	41, // 100: kith.v1.Messages.History:output_type -> kith.v1.HistoryResponse
+	4,  // 101: kith.v1.Messages.Export:output_type -> kith.v1.ExportMessagesResponse
+	85, // [85:102] is the sub-list for method output_type
+	68, // [68:85] is the sub-list for method input_type
+	68, // [68:68] is the sub-list for extension type_name
+	68, // [68:68] is the sub-list for extension extendee
+	0,  // [0:68] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_messages_messages_proto_init() }
@@ -5549,13 +5993,13 @@ func file_actors_feature_messages_messages_proto_init() {
 	file_actors_conversation_markup_proto_init()
 	file_actors_pb_kernel_proto_init()
 	file_actors_pb_options_proto_init()
-	file_actors_feature_messages_messages_proto_msgTypes[35].OneofWrappers = []any{
+	file_actors_feature_messages_messages_proto_msgTypes[37].OneofWrappers = []any{
 		(*HistoryRequest_Before)(nil),
 		(*HistoryRequest_After)(nil),
 		(*HistoryRequest_Around)(nil),
 		(*HistoryRequest_At)(nil),
 	}
-	file_actors_feature_messages_messages_proto_msgTypes[37].OneofWrappers = []any{
+	file_actors_feature_messages_messages_proto_msgTypes[39].OneofWrappers = []any{
 		(*Content_Text)(nil),
 		(*Content_Image)(nil),
 		(*Content_Voice)(nil),
@@ -5573,8 +6017,9 @@ func file_actors_feature_messages_messages_proto_init() {
 		(*Content_Encrypted)(nil),
 		(*Content_Invoice)(nil),
 		(*Content_PaymentReceipt)(nil),
+		(*Content_Call)(nil),
 	}
-	file_actors_feature_messages_messages_proto_msgTypes[69].OneofWrappers = []any{
+	file_actors_feature_messages_messages_proto_msgTypes[73].OneofWrappers = []any{
 		(*Album_Item_Image)(nil),
 		(*Album_Item_Video)(nil),
 	}
@@ -5583,8 +6028,8 @@ func file_actors_feature_messages_messages_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_messages_messages_proto_rawDesc), len(file_actors_feature_messages_messages_proto_rawDesc)),
-			NumEnums:      2,
-			NumMessages:   70,
+			NumEnums:      3,
+			NumMessages:   74,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -584,7 +584,7 @@ type RestrictMemberRequest struct {
 	UserId         string                 `protobuf:"bytes,3,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	Denies         []Right_Kind           `protobuf:"varint,4,rep,packed,name=denies,proto3,enum=kith.v1.Right_Kind" json:"denies,omitempty"` // The rights to deny. An empty list lifts the restriction.
 	// When the restriction expires, in Unix milliseconds. It is permanent if this is unset, less than 30
-	// seconds away or more than 366 days away.
+	// seconds away or more than 366 days away. The tenant can set any time.
 	Until         int64 `protobuf:"varint,5,opt,name=until,proto3" json:"until,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

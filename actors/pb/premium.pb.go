@@ -1273,6 +1273,7 @@ type PremiumBilling struct {
 	CheckoutId     string                 `protobuf:"bytes,3,opt,name=checkout_id,json=checkoutId,proto3" json:"checkout_id,omitempty"` // Set only in AWAITING_CHECKOUT.
 	SubscriptionId string                 `protobuf:"bytes,4,opt,name=subscription_id,json=subscriptionId,proto3" json:"subscription_id,omitempty"`
 	CustomerId     string                 `protobuf:"bytes,5,opt,name=customer_id,json=customerId,proto3" json:"customer_id,omitempty"`
+	Plan           string                 `protobuf:"bytes,6,opt,name=plan,proto3" json:"plan,omitempty"` // The plan of an app's subscription. Empty for premium.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1338,6 +1339,13 @@ func (x *PremiumBilling) GetSubscriptionId() string {
 func (x *PremiumBilling) GetCustomerId() string {
 	if x != nil {
 		return x.CustomerId
+	}
+	return ""
+}
+
+func (x *PremiumBilling) GetPlan() string {
+	if x != nil {
+		return x.Plan
 	}
 	return ""
 }
@@ -1520,7 +1528,7 @@ const file_actors_feature_premium_premium_proto_rawDesc = "" +
 	"\x1dFinishPremiumDeletionResponse\"\x1d\n" +
 	"\x0ePremiumChanged:\v\x92\xb5\x18\a\b\xe0\t\x10\x02\x18\x01\" \n" +
 	"\x11PremiumRefreshDue:\v\x92\xb5\x18\a\b\xe1\t\x10\x02\x18\x01\"!\n" +
-	"\x12PremiumDeletionDue:\v\x92\xb5\x18\a\b\xe2\t\x10\x02\x18\x01\"\xc0\x02\n" +
+	"\x12PremiumDeletionDue:\v\x92\xb5\x18\a\b\xe2\t\x10\x02\x18\x01\"\xd4\x02\n" +
 	"\x0ePremiumBilling\x123\n" +
 	"\x05state\x18\x01 \x01(\x0e2\x1d.kith.v1.PremiumBilling.StateR\x05state\x12\x1d\n" +
 	"\n" +
@@ -1529,7 +1537,8 @@ const file_actors_feature_premium_premium_proto_rawDesc = "" +
 	"checkoutId\x12'\n" +
 	"\x0fsubscription_id\x18\x04 \x01(\tR\x0esubscriptionId\x12%\n" +
 	"\vcustomer_id\x18\x05 \x01(\tB\x04\xb0\xb5\x18\x01R\n" +
-	"customerId\"c\n" +
+	"customerId\x12\x12\n" +
+	"\x04plan\x18\x06 \x01(\tR\x04plan\"c\n" +
 	"\x05State\x12\x15\n" +
 	"\x11STATE_UNSPECIFIED\x10\x00\x12\x15\n" +
 	"\x11AWAITING_CHECKOUT\x10\x01\x12\f\n" +

@@ -274,11 +274,13 @@ type PushNotification struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The action to take:
 	//   - "show": display this notification, replacing any notification with the same tag.
+	//   - "ring": ring for an incoming call, until it is retracted or `expires_at` passes.
 	//   - "retract": remove the notification with this tag, unless its seq is greater than `seq`.
 	Type string `protobuf:"bytes,1,opt,name=type,proto3" json:"type,omitempty"`
 	// Identifies the notification to replace or retract:
 	//   - "c:<conversation_id>" for messages, followed by more numbers for an item in Notices.List
 	//   - "r:<conversation_id>:<seq>" for a reminder
+	//   - "call:<conversation_id>" for an incoming call
 	//   - "i" for all invitations
 	//   - "m" for all secret chats. It has no sender or text.
 	//   - "p:<kind>" for the newest item of a kind in Notices.ListPeople, such as "p:friend-request"
@@ -293,9 +295,13 @@ type PushNotification struct {
 	// The text to display, in the recipient's language. For "retract", it is a replacement text for
 	// platforms that cannot remove a notification, and is empty if the message was read.
 	Body          string `protobuf:"bytes,7,opt,name=body,proto3" json:"body,omitempty"`
-	Badge         uint64 `protobuf:"varint,8,opt,name=badge,proto3" json:"badge,omitempty"`                 // The number of unread messages in unmuted chats, as in UnreadTotals.
-	Silent        bool   `protobuf:"varint,9,opt,name=silent,proto3" json:"silent,omitempty"`               // If true, play no sound. Set for edits, and for a tribe that already alerted in the last hour.
-	UserId        string `protobuf:"bytes,10,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"` // For a "p:" tag, the person that the notice is about. Omitted if previews are off.
+	Badge         uint64 `protobuf:"varint,8,opt,name=badge,proto3" json:"badge,omitempty"`                           // The number of unread messages in unmuted chats, as in UnreadTotals.
+	Silent        bool   `protobuf:"varint,9,opt,name=silent,proto3" json:"silent,omitempty"`                         // If true, play no sound. Set for edits, and for a tribe that already alerted in the last hour.
+	UserId        string `protobuf:"bytes,10,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`           // For a "p:" tag, the person that the notice is about. Omitted if previews are off.
+	CallId        uint64 `protobuf:"varint,11,opt,name=call_id,json=callId,proto3" json:"call_id,omitempty"`          // For a "call:" tag, the ID to pass to Calls.Join or Calls.Leave.
+	Video         bool   `protobuf:"varint,12,opt,name=video,proto3" json:"video,omitempty"`                          // For "ring", whether it is a video call.
+	ExpiresAt     int64  `protobuf:"varint,13,opt,name=expires_at,json=expiresAt,proto3" json:"expires_at,omitempty"` // For "ring", when the ringing ends, in Unix milliseconds.
+	Language      string `protobuf:"bytes,14,opt,name=language,proto3" json:"language,omitempty"`                     // For "ring", the language of `body`, for labeling buttons. The default is English.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -400,6 +406,34 @@ func (x *PushNotification) GetUserId() string {
 	return ""
 }
 
+func (x *PushNotification) GetCallId() uint64 {
+	if x != nil {
+		return x.CallId
+	}
+	return 0
+}
+
+func (x *PushNotification) GetVideo() bool {
+	if x != nil {
+		return x.Video
+	}
+	return false
+}
+
+func (x *PushNotification) GetExpiresAt() int64 {
+	if x != nil {
+		return x.ExpiresAt
+	}
+	return 0
+}
+
+func (x *PushNotification) GetLanguage() string {
+	if x != nil {
+		return x.Language
+	}
+	return ""
+}
+
 // A PushAddress is the destination of a device's notifications.
 type PushAddress struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
@@ -407,7 +441,10 @@ type PushAddress struct {
 	Token    string                 `protobuf:"bytes,2,opt,name=token,proto3" json:"token,omitempty"`   // Up to 2,048 bytes. For WEB_PUSH, the subscription's endpoint URL.
 	P256Dh   string                 `protobuf:"bytes,3,opt,name=p256dh,proto3" json:"p256dh,omitempty"` // For WEB_PUSH, the base64url `keys.p256dh` from PushSubscription.toJSON().
 	// For WEB_PUSH, the base64url `keys.auth` from PushSubscription.toJSON().
-	Auth          string `protobuf:"bytes,4,opt,name=auth,proto3" json:"auth,omitempty"`
+	Auth string `protobuf:"bytes,4,opt,name=auth,proto3" json:"auth,omitempty"`
+	// For APNS, the app's PushKit token, in hexadecimal. If it is set, incoming calls arrive as VoIP pushes, which
+	// the app must report to CallKit. Otherwise, they arrive as alerts.
+	VoipToken     string `protobuf:"bytes,5,opt,name=voip_token,json=voipToken,proto3" json:"voip_token,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -466,6 +503,13 @@ func (x *PushAddress) GetP256Dh() string {
 func (x *PushAddress) GetAuth() string {
 	if x != nil {
 		return x.Auth
+	}
+	return ""
+}
+
+func (x *PushAddress) GetVoipToken() string {
+	if x != nil {
+		return x.VoipToken
 	}
 	return ""
 }
@@ -3150,6 +3194,7 @@ type PushNotice struct {
 	Preview        PushSettings_Preview     `protobuf:"varint,15,opt,name=preview,proto3,enum=kith.v1.PushSettings_Preview" json:"preview,omitempty"` // The preview level of the notification that was delivered or attempted.
 	Alert          PushNotice_SecurityAlert `protobuf:"varint,16,opt,name=alert,proto3,enum=kith.v1.PushNotice_SecurityAlert" json:"alert,omitempty"`
 	Person         PersonNotice_Kind        `protobuf:"varint,17,opt,name=person,proto3,enum=kith.v1.PersonNotice_Kind" json:"person,omitempty"` // If set, the seqs are those of the person notices of this kind.
+	Ring           *PushRing                `protobuf:"bytes,18,opt,name=ring,proto3" json:"ring,omitempty"`                                     // If set, the notice is for the conversation's latest call.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -3303,6 +3348,82 @@ func (x *PushNotice) GetPerson() PersonNotice_Kind {
 	return PersonNotice_KIND_UNSPECIFIED
 }
 
+func (x *PushNotice) GetRing() *PushRing {
+	if x != nil {
+		return x.Ring
+	}
+	return nil
+}
+
+// A PushRing is an incoming call. Its fields come from CallStarted.
+type PushRing struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	CallId        uint64                 `protobuf:"varint,1,opt,name=call_id,json=callId,proto3" json:"call_id,omitempty"`
+	Video         bool                   `protobuf:"varint,2,opt,name=video,proto3" json:"video,omitempty"`
+	ExpiresAt     int64                  `protobuf:"varint,3,opt,name=expires_at,json=expiresAt,proto3" json:"expires_at,omitempty"` // Zero once the ringing has stopped.
+	Answered      bool                   `protobuf:"varint,4,opt,name=answered,proto3" json:"answered,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PushRing) Reset() {
+	*x = PushRing{}
+	mi := &file_actors_feature_push_push_proto_msgTypes[53]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PushRing) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PushRing) ProtoMessage() {}
+
+func (x *PushRing) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_push_push_proto_msgTypes[53]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PushRing.ProtoReflect.Descriptor instead.
+func (*PushRing) Descriptor() ([]byte, []int) {
+	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{53}
+}
+
+func (x *PushRing) GetCallId() uint64 {
+	if x != nil {
+		return x.CallId
+	}
+	return 0
+}
+
+func (x *PushRing) GetVideo() bool {
+	if x != nil {
+		return x.Video
+	}
+	return false
+}
+
+func (x *PushRing) GetExpiresAt() int64 {
+	if x != nil {
+		return x.ExpiresAt
+	}
+	return 0
+}
+
+func (x *PushRing) GetAnswered() bool {
+	if x != nil {
+		return x.Answered
+	}
+	return false
+}
+
 // PushRetracted lists the members mentioned by recently deleted or edited messages in a large
 // conversation, so that their notifications can be retracted.
 type PushRetracted struct {
@@ -3315,7 +3436,7 @@ type PushRetracted struct {
 
 func (x *PushRetracted) Reset() {
 	*x = PushRetracted{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[53]
+	mi := &file_actors_feature_push_push_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3327,7 +3448,7 @@ func (x *PushRetracted) String() string {
 func (*PushRetracted) ProtoMessage() {}
 
 func (x *PushRetracted) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[53]
+	mi := &file_actors_feature_push_push_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3340,7 +3461,7 @@ func (x *PushRetracted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushRetracted.ProtoReflect.Descriptor instead.
 func (*PushRetracted) Descriptor() ([]byte, []int) {
-	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{53}
+	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *PushRetracted) GetMembers() []uint32 {
@@ -3374,7 +3495,7 @@ type PushPeekResponse_Message struct {
 
 func (x *PushPeekResponse_Message) Reset() {
 	*x = PushPeekResponse_Message{}
-	mi := &file_actors_feature_push_push_proto_msgTypes[54]
+	mi := &file_actors_feature_push_push_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3386,7 +3507,7 @@ func (x *PushPeekResponse_Message) String() string {
 func (*PushPeekResponse_Message) ProtoMessage() {}
 
 func (x *PushPeekResponse_Message) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_push_push_proto_msgTypes[54]
+	mi := &file_actors_feature_push_push_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3469,7 +3590,7 @@ var File_actors_feature_push_push_proto protoreflect.FileDescriptor
 
 const file_actors_feature_push_push_proto_rawDesc = "" +
 	"\n" +
-	"\x1eactors/feature/push/push.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a$actors/feature/notices/notices.proto\x1a\x17actors/pb/options.proto\"\xf8\x01\n" +
+	"\x1eactors/feature/push/push.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a$actors/feature/notices/notices.proto\x1a\x17actors/pb/options.proto\"\xe2\x02\n" +
 	"\x10PushNotification\x12\x12\n" +
 	"\x04type\x18\x01 \x01(\tR\x04type\x12\x10\n" +
 	"\x03tag\x18\x02 \x01(\tR\x03tag\x12'\n" +
@@ -3481,12 +3602,19 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"\x05badge\x18\b \x01(\x04R\x05badge\x12\x16\n" +
 	"\x06silent\x18\t \x01(\bR\x06silent\x12\x17\n" +
 	"\auser_id\x18\n" +
-	" \x01(\tR\x06userId\"\xde\x01\n" +
+	" \x01(\tR\x06userId\x12\x17\n" +
+	"\acall_id\x18\v \x01(\x04R\x06callId\x12\x14\n" +
+	"\x05video\x18\f \x01(\bR\x05video\x12\x1d\n" +
+	"\n" +
+	"expires_at\x18\r \x01(\x03R\texpiresAt\x12\x1a\n" +
+	"\blanguage\x18\x0e \x01(\tR\blanguage\"\xfd\x01\n" +
 	"\vPushAddress\x129\n" +
 	"\bprovider\x18\x01 \x01(\x0e2\x1d.kith.v1.PushAddress.ProviderR\bprovider\x12\x14\n" +
 	"\x05token\x18\x02 \x01(\tR\x05token\x12\x16\n" +
 	"\x06p256dh\x18\x03 \x01(\tR\x06p256dh\x12\x12\n" +
-	"\x04auth\x18\x04 \x01(\tR\x04auth\"R\n" +
+	"\x04auth\x18\x04 \x01(\tR\x04auth\x12\x1d\n" +
+	"\n" +
+	"voip_token\x18\x05 \x01(\tR\tvoipToken\"R\n" +
 	"\bProvider\x12\x18\n" +
 	"\x14PROVIDER_UNSPECIFIED\x10\x00\x12\f\n" +
 	"\bWEB_PUSH\x10\x01\x12\a\n" +
@@ -3691,7 +3819,7 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"\n" +
 	"not_before\x18\x05 \x01(\x03R\tnotBefore\x12\x17\n" +
 	"\aends_at\x18\x06 \x01(\x03R\x06endsAt\x12\x1a\n" +
-	"\brefusals\x18\a \x01(\rR\brefusals:o\x9a\xb5\x18k\b\x9d\x03\x1aLto send each notification only once and dismiss it when it no longer applies0\x01@\x01J\x01\bR\x06deviceX\x01r\aends_at\"\x87\x06\n" +
+	"\brefusals\x18\a \x01(\rR\brefusals:o\x9a\xb5\x18k\b\x9d\x03\x1aLto send each notification only once and dismiss it when it no longer applies0\x01@\x01J\x01\bR\x06deviceX\x01r\aends_at\"\xae\x06\n" +
 	"\n" +
 	"PushNotice\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
@@ -3712,7 +3840,8 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"\breminder\x18\r \x01(\bR\breminder\x127\n" +
 	"\apreview\x18\x0f \x01(\x0e2\x1d.kith.v1.PushSettings.PreviewR\apreview\x127\n" +
 	"\x05alert\x18\x10 \x01(\x0e2!.kith.v1.PushNotice.SecurityAlertR\x05alert\x122\n" +
-	"\x06person\x18\x11 \x01(\x0e2\x1a.kith.v1.PersonNotice.KindR\x06person\"\xde\x01\n" +
+	"\x06person\x18\x11 \x01(\x0e2\x1a.kith.v1.PersonNotice.KindR\x06person\x12%\n" +
+	"\x04ring\x18\x12 \x01(\v2\x11.kith.v1.PushRingR\x04ring\"\xde\x01\n" +
 	"\rSecurityAlert\x12\x1e\n" +
 	"\x1aSECURITY_ALERT_UNSPECIFIED\x10\x00\x12\t\n" +
 	"\x05STAFF\x10\x1e\x12\v\n" +
@@ -3728,7 +3857,13 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"\n" +
 	"\x06NOTICE\x107\x12\x12\n" +
 	"\x0eACCOUNT_STATUS\x10#\x12\x0f\n" +
-	"\vCASE_UPDATE\x10$\"\xb1\x01\n" +
+	"\vCASE_UPDATE\x10$\"t\n" +
+	"\bPushRing\x12\x17\n" +
+	"\acall_id\x18\x01 \x01(\x04R\x06callId\x12\x14\n" +
+	"\x05video\x18\x02 \x01(\bR\x05video\x12\x1d\n" +
+	"\n" +
+	"expires_at\x18\x03 \x01(\x03R\texpiresAt\x12\x1a\n" +
+	"\banswered\x18\x04 \x01(\bR\banswered\"\xb1\x01\n" +
 	"\rPushRetracted\x12\x18\n" +
 	"\amembers\x18\x01 \x03(\rR\amembers\x12\x17\n" +
 	"\aends_at\x18\x02 \x01(\x03R\x06endsAt:m\x9a\xb5\x18i\b\x9e\x03\x1aLto send each notification only once and dismiss it when it no longer applies0\x03@\x01X\x01j\amembersr\aends_at2\xc6\r\n" +
@@ -3772,7 +3907,7 @@ func file_actors_feature_push_push_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_feature_push_push_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_actors_feature_push_push_proto_msgTypes = make([]protoimpl.MessageInfo, 55)
+var file_actors_feature_push_push_proto_msgTypes = make([]protoimpl.MessageInfo, 56)
 var file_actors_feature_push_push_proto_goTypes = []any{
 	(PushAddress_Provider)(0),            // 0: kith.v1.PushAddress.Provider
 	(RecordPushResultRequest_Outcome)(0), // 1: kith.v1.RecordPushResultRequest.Outcome
@@ -3831,10 +3966,11 @@ var file_actors_feature_push_push_proto_goTypes = []any{
 	(*PushNotifyAll)(nil),                // 54: kith.v1.PushNotifyAll
 	(*PushQueue)(nil),                    // 55: kith.v1.PushQueue
 	(*PushNotice)(nil),                   // 56: kith.v1.PushNotice
-	(*PushRetracted)(nil),                // 57: kith.v1.PushRetracted
-	(*PushPeekResponse_Message)(nil),     // 58: kith.v1.PushPeekResponse.Message
-	(Conversation_Type)(0),               // 59: kith.v1.Conversation.Type
-	(PersonNotice_Kind)(0),               // 60: kith.v1.PersonNotice.Kind
+	(*PushRing)(nil),                     // 57: kith.v1.PushRing
+	(*PushRetracted)(nil),                // 58: kith.v1.PushRetracted
+	(*PushPeekResponse_Message)(nil),     // 59: kith.v1.PushPeekResponse.Message
+	(Conversation_Type)(0),               // 60: kith.v1.Conversation.Type
+	(PersonNotice_Kind)(0),               // 61: kith.v1.PersonNotice.Kind
 }
 var file_actors_feature_push_push_proto_depIdxs = []int32{
 	0,  // 0: kith.v1.PushAddress.provider:type_name -> kith.v1.PushAddress.Provider
@@ -3854,60 +3990,61 @@ var file_actors_feature_push_push_proto_depIdxs = []int32{
 	29, // 14: kith.v1.ComposePushResponse.target:type_name -> kith.v1.PushTarget
 	56, // 15: kith.v1.RecordPushResultRequest.notice:type_name -> kith.v1.PushNotice
 	1,  // 16: kith.v1.RecordPushResultRequest.outcome:type_name -> kith.v1.RecordPushResultRequest.Outcome
-	59, // 17: kith.v1.PushPeekResponse.type:type_name -> kith.v1.Conversation.Type
-	58, // 18: kith.v1.PushPeekResponse.messages:type_name -> kith.v1.PushPeekResponse.Message
-	58, // 19: kith.v1.PushPeekResponse.edited:type_name -> kith.v1.PushPeekResponse.Message
-	59, // 20: kith.v1.PushSettings.muted_types:type_name -> kith.v1.Conversation.Type
+	60, // 17: kith.v1.PushPeekResponse.type:type_name -> kith.v1.Conversation.Type
+	59, // 18: kith.v1.PushPeekResponse.messages:type_name -> kith.v1.PushPeekResponse.Message
+	59, // 19: kith.v1.PushPeekResponse.edited:type_name -> kith.v1.PushPeekResponse.Message
+	60, // 20: kith.v1.PushSettings.muted_types:type_name -> kith.v1.Conversation.Type
 	2,  // 21: kith.v1.PushSettings.preview:type_name -> kith.v1.PushSettings.Preview
-	60, // 22: kith.v1.PushSettings.muted_people:type_name -> kith.v1.PersonNotice.Kind
+	61, // 22: kith.v1.PushSettings.muted_people:type_name -> kith.v1.PersonNotice.Kind
 	0,  // 23: kith.v1.PushToken.provider:type_name -> kith.v1.PushAddress.Provider
 	56, // 24: kith.v1.PushQueue.notices:type_name -> kith.v1.PushNotice
 	2,  // 25: kith.v1.PushNotice.preview:type_name -> kith.v1.PushSettings.Preview
 	3,  // 26: kith.v1.PushNotice.alert:type_name -> kith.v1.PushNotice.SecurityAlert
-	60, // 27: kith.v1.PushNotice.person:type_name -> kith.v1.PersonNotice.Kind
-	6,  // 28: kith.v1.Push.Get:input_type -> kith.v1.GetPushRequest
-	8,  // 29: kith.v1.Push.Register:input_type -> kith.v1.RegisterPushRequest
-	10, // 30: kith.v1.Push.Unregister:input_type -> kith.v1.UnregisterPushRequest
-	12, // 31: kith.v1.Push.SetSettings:input_type -> kith.v1.SetPushSettingsRequest
-	14, // 32: kith.v1.Push.SetForeground:input_type -> kith.v1.SetForegroundRequest
-	16, // 33: kith.v1.Push.SetNotifyAll:input_type -> kith.v1.SetNotifyAllRequest
-	18, // 34: kith.v1.Push.GetNotifyAll:input_type -> kith.v1.GetNotifyAllRequest
-	20, // 35: kith.v1.Push.ClaimToken:input_type -> kith.v1.ClaimPushTokenRequest
-	22, // 36: kith.v1.Push.TokenLost:input_type -> kith.v1.PushTokenLostRequest
-	25, // 37: kith.v1.Push.Receivers:input_type -> kith.v1.PushReceiversRequest
-	27, // 38: kith.v1.Push.Enqueue:input_type -> kith.v1.EnqueuePushRequest
-	30, // 39: kith.v1.Push.Due:input_type -> kith.v1.DuePushRequest
-	32, // 40: kith.v1.Push.Compose:input_type -> kith.v1.ComposePushRequest
-	34, // 41: kith.v1.Push.RecordResult:input_type -> kith.v1.RecordPushResultRequest
-	40, // 42: kith.v1.Push.Remind:input_type -> kith.v1.RemindPushRequest
-	36, // 43: kith.v1.Push.Review:input_type -> kith.v1.ReviewPushRequest
-	38, // 44: kith.v1.Push.ReviewPage:input_type -> kith.v1.ReviewPushesRequest
-	42, // 45: kith.v1.Push.Reachable:input_type -> kith.v1.PushReachableRequest
-	44, // 46: kith.v1.Push.Peek:input_type -> kith.v1.PushPeekRequest
-	7,  // 47: kith.v1.Push.Get:output_type -> kith.v1.GetPushResponse
-	9,  // 48: kith.v1.Push.Register:output_type -> kith.v1.RegisterPushResponse
-	11, // 49: kith.v1.Push.Unregister:output_type -> kith.v1.UnregisterPushResponse
-	13, // 50: kith.v1.Push.SetSettings:output_type -> kith.v1.SetPushSettingsResponse
-	15, // 51: kith.v1.Push.SetForeground:output_type -> kith.v1.SetForegroundResponse
-	17, // 52: kith.v1.Push.SetNotifyAll:output_type -> kith.v1.SetNotifyAllResponse
-	19, // 53: kith.v1.Push.GetNotifyAll:output_type -> kith.v1.GetNotifyAllResponse
-	21, // 54: kith.v1.Push.ClaimToken:output_type -> kith.v1.ClaimPushTokenResponse
-	23, // 55: kith.v1.Push.TokenLost:output_type -> kith.v1.PushTokenLostResponse
-	26, // 56: kith.v1.Push.Receivers:output_type -> kith.v1.PushReceiversResponse
-	28, // 57: kith.v1.Push.Enqueue:output_type -> kith.v1.EnqueuePushResponse
-	31, // 58: kith.v1.Push.Due:output_type -> kith.v1.DuePushResponse
-	33, // 59: kith.v1.Push.Compose:output_type -> kith.v1.ComposePushResponse
-	35, // 60: kith.v1.Push.RecordResult:output_type -> kith.v1.RecordPushResultResponse
-	41, // 61: kith.v1.Push.Remind:output_type -> kith.v1.RemindPushResponse
-	37, // 62: kith.v1.Push.Review:output_type -> kith.v1.ReviewPushResponse
-	39, // 63: kith.v1.Push.ReviewPage:output_type -> kith.v1.ReviewPushesResponse
-	43, // 64: kith.v1.Push.Reachable:output_type -> kith.v1.PushReachableResponse
-	45, // 65: kith.v1.Push.Peek:output_type -> kith.v1.PushPeekResponse
-	47, // [47:66] is the sub-list for method output_type
-	28, // [28:47] is the sub-list for method input_type
-	28, // [28:28] is the sub-list for extension type_name
-	28, // [28:28] is the sub-list for extension extendee
-	0,  // [0:28] is the sub-list for field type_name
+	61, // 27: kith.v1.PushNotice.person:type_name -> kith.v1.PersonNotice.Kind
+	57, // 28: kith.v1.PushNotice.ring:type_name -> kith.v1.PushRing
+	6,  // 29: kith.v1.Push.Get:input_type -> kith.v1.GetPushRequest
+	8,  // 30: kith.v1.Push.Register:input_type -> kith.v1.RegisterPushRequest
+	10, // 31: kith.v1.Push.Unregister:input_type -> kith.v1.UnregisterPushRequest
+	12, // 32: kith.v1.Push.SetSettings:input_type -> kith.v1.SetPushSettingsRequest
+	14, // 33: kith.v1.Push.SetForeground:input_type -> kith.v1.SetForegroundRequest
+	16, // 34: kith.v1.Push.SetNotifyAll:input_type -> kith.v1.SetNotifyAllRequest
+	18, // 35: kith.v1.Push.GetNotifyAll:input_type -> kith.v1.GetNotifyAllRequest
+	20, // 36: kith.v1.Push.ClaimToken:input_type -> kith.v1.ClaimPushTokenRequest
+	22, // 37: kith.v1.Push.TokenLost:input_type -> kith.v1.PushTokenLostRequest
+	25, // 38: kith.v1.Push.Receivers:input_type -> kith.v1.PushReceiversRequest
+	27, // 39: kith.v1.Push.Enqueue:input_type -> kith.v1.EnqueuePushRequest
+	30, // 40: kith.v1.Push.Due:input_type -> kith.v1.DuePushRequest
+	32, // 41: kith.v1.Push.Compose:input_type -> kith.v1.ComposePushRequest
+	34, // 42: kith.v1.Push.RecordResult:input_type -> kith.v1.RecordPushResultRequest
+	40, // 43: kith.v1.Push.Remind:input_type -> kith.v1.RemindPushRequest
+	36, // 44: kith.v1.Push.Review:input_type -> kith.v1.ReviewPushRequest
+	38, // 45: kith.v1.Push.ReviewPage:input_type -> kith.v1.ReviewPushesRequest
+	42, // 46: kith.v1.Push.Reachable:input_type -> kith.v1.PushReachableRequest
+	44, // 47: kith.v1.Push.Peek:input_type -> kith.v1.PushPeekRequest
+	7,  // 48: kith.v1.Push.Get:output_type -> kith.v1.GetPushResponse
+	9,  // 49: kith.v1.Push.Register:output_type -> kith.v1.RegisterPushResponse
+	11, // 50: kith.v1.Push.Unregister:output_type -> kith.v1.UnregisterPushResponse
+	13, // 51: kith.v1.Push.SetSettings:output_type -> kith.v1.SetPushSettingsResponse
+	15, // 52: kith.v1.Push.SetForeground:output_type -> kith.v1.SetForegroundResponse
+	17, // 53: kith.v1.Push.SetNotifyAll:output_type -> kith.v1.SetNotifyAllResponse
+	19, // 54: kith.v1.Push.GetNotifyAll:output_type -> kith.v1.GetNotifyAllResponse
+	21, // 55: kith.v1.Push.ClaimToken:output_type -> kith.v1.ClaimPushTokenResponse
+	23, // 56: kith.v1.Push.TokenLost:output_type -> kith.v1.PushTokenLostResponse
+	26, // 57: kith.v1.Push.Receivers:output_type -> kith.v1.PushReceiversResponse
+	28, // 58: kith.v1.Push.Enqueue:output_type -> kith.v1.EnqueuePushResponse
+	31, // 59: kith.v1.Push.Due:output_type -> kith.v1.DuePushResponse
+	33, // 60: kith.v1.Push.Compose:output_type -> kith.v1.ComposePushResponse
+	35, // 61: kith.v1.Push.RecordResult:output_type -> kith.v1.RecordPushResultResponse
+	41, // 62: kith.v1.Push.Remind:output_type -> kith.v1.RemindPushResponse
+	37, // 63: kith.v1.Push.Review:output_type -> kith.v1.ReviewPushResponse
+	39, // 64: kith.v1.Push.ReviewPage:output_type -> kith.v1.ReviewPushesResponse
+	43, // 65: kith.v1.Push.Reachable:output_type -> kith.v1.PushReachableResponse
+	45, // 66: kith.v1.Push.Peek:output_type -> kith.v1.PushPeekResponse
+	48, // [48:67] is the sub-list for method output_type
+	29, // [29:48] is the sub-list for method input_type
+	29, // [29:29] is the sub-list for extension type_name
+	29, // [29:29] is the sub-list for extension extendee
+	0,  // [0:29] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_push_push_proto_init() }
@@ -3924,7 +4061,7 @@ func file_actors_feature_push_push_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_push_push_proto_rawDesc), len(file_actors_feature_push_push_proto_rawDesc)),
 			NumEnums:      4,
-			NumMessages:   55,
+			NumMessages:   56,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -473,6 +473,12 @@ func (m *PushNotice) MarshalToSizedBufferVT(b []byte) (int, error) { return Prot
 func (m *PushNotice) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
 func (m *PushNotice) CloneVT() *PushNotice                         { return ProtoClone(m).(*PushNotice) }
 
+func (m *PushRing) SizeVT() int                                  { return ProtoSize(m) }
+func (m *PushRing) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
+func (m *PushRing) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
+func (m *PushRing) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
+func (m *PushRing) CloneVT() *PushRing                           { return ProtoClone(m).(*PushRing) }
+
 func (m *PushRetracted) SizeVT() int                                  { return ProtoSize(m) }
 func (m *PushRetracted) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
 func (m *PushRetracted) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }

@@ -137,6 +137,7 @@ type RoomInfo struct {
 	Announcement   string                 `protobuf:"bytes,3,opt,name=announcement,proto3" json:"announcement,omitempty"`
 	Seats          uint32                 `protobuf:"varint,4,opt,name=seats,proto3" json:"seats,omitempty"`                       // The maximum number of occupants. Admins and the owner can enter a full room.
 	MutedAll       bool                   `protobuf:"varint,5,opt,name=muted_all,json=mutedAll,proto3" json:"muted_all,omitempty"` // If true, only the owner, admins and allowlisted users can send messages.
+	Details        *ChatDetails           `protobuf:"bytes,6,opt,name=details,proto3" json:"details,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -206,6 +207,13 @@ func (x *RoomInfo) GetMutedAll() bool {
 	return false
 }
 
+func (x *RoomInfo) GetDetails() *ChatDetails {
+	if x != nil {
+		return x.Details
+	}
+	return nil
+}
+
 // CreateRoomRequest requires a request_id, from which the room's ID is derived.
 type CreateRoomRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -213,6 +221,7 @@ type CreateRoomRequest struct {
 	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
 	Announcement  string                 `protobuf:"bytes,3,opt,name=announcement,proto3" json:"announcement,omitempty"`
 	Seats         uint32                 `protobuf:"varint,4,opt,name=seats,proto3" json:"seats,omitempty"` // The maximum number of occupants, at least 2. Zero means the policy's limit.
+	Details       *ChatDetails           `protobuf:"bytes,5,opt,name=details,proto3" json:"details,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -273,6 +282,13 @@ func (x *CreateRoomRequest) GetSeats() uint32 {
 		return x.Seats
 	}
 	return 0
+}
+
+func (x *CreateRoomRequest) GetDetails() *ChatDetails {
+	if x != nil {
+		return x.Details
+	}
+	return nil
 }
 
 type CreateRoomResponse struct {
@@ -370,6 +386,8 @@ type GetRoomResponse struct {
 	Status        RoomStatus_Kind        `protobuf:"varint,3,opt,name=status,proto3,enum=kith.v1.RoomStatus_Kind" json:"status,omitempty"`   // The caller's status.
 	Until         int64                  `protobuf:"varint,4,opt,name=until,proto3" json:"until,omitempty"`                                  // When the caller's mute expires, in Unix milliseconds. Zero if there is no timed mute.
 	Offered       RoomStatus_Kind        `protobuf:"varint,5,opt,name=offered,proto3,enum=kith.v1.RoomStatus_Kind" json:"offered,omitempty"` // The role offered to the caller, if any.
+	OwnerId       string                 `protobuf:"bytes,6,opt,name=owner_id,json=ownerId,proto3" json:"owner_id,omitempty"`                // Set only for the tenant.
+	CreatedAt     int64                  `protobuf:"varint,7,opt,name=created_at,json=createdAt,proto3" json:"created_at,omitempty"`         // Unix milliseconds. Set only for the tenant.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -439,6 +457,20 @@ func (x *GetRoomResponse) GetOffered() RoomStatus_Kind {
 	return RoomStatus_KIND_UNSPECIFIED
 }
 
+func (x *GetRoomResponse) GetOwnerId() string {
+	if x != nil {
+		return x.OwnerId
+	}
+	return ""
+}
+
+func (x *GetRoomResponse) GetCreatedAt() int64 {
+	if x != nil {
+		return x.CreatedAt
+	}
+	return 0
+}
+
 // ChangeRoomRequest changes only the fields that are set.
 type ChangeRoomRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
@@ -448,6 +480,7 @@ type ChangeRoomRequest struct {
 	Announcement   *string                `protobuf:"bytes,4,opt,name=announcement,proto3,oneof" json:"announcement,omitempty"`
 	Seats          *uint32                `protobuf:"varint,5,opt,name=seats,proto3,oneof" json:"seats,omitempty"` // As in CreateRoomRequest. Lowering it does not remove occupants.
 	MutedAll       *bool                  `protobuf:"varint,6,opt,name=muted_all,json=mutedAll,proto3,oneof" json:"muted_all,omitempty"`
+	Details        *ChatDetails           `protobuf:"bytes,7,opt,name=details,proto3" json:"details,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -522,6 +555,13 @@ func (x *ChangeRoomRequest) GetMutedAll() bool {
 		return *x.MutedAll
 	}
 	return false
+}
+
+func (x *ChangeRoomRequest) GetDetails() *ChatDetails {
+	if x != nil {
+		return x.Details
+	}
+	return nil
 }
 
 type ChangeRoomResponse struct {
@@ -975,6 +1015,7 @@ type SetRoomStatusRequest struct {
 	UserId         string                 `protobuf:"bytes,3,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	Kind           RoomStatus_Kind        `protobuf:"varint,4,opt,name=kind,proto3,enum=kith.v1.RoomStatus_Kind" json:"kind,omitempty"` // KIND_UNSPECIFIED clears the status.
 	Seconds        uint32                 `protobuf:"varint,5,opt,name=seconds,proto3" json:"seconds,omitempty"`                        // For MUTED, the duration, up to 366 days. Zero mutes indefinitely.
+	Until          int64                  `protobuf:"varint,6,opt,name=until,proto3" json:"until,omitempty"`                            // For MUTED, the exact end in Unix milliseconds, instead of `seconds`. Only the tenant can set it.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1040,6 +1081,13 @@ func (x *SetRoomStatusRequest) GetKind() RoomStatus_Kind {
 func (x *SetRoomStatusRequest) GetSeconds() uint32 {
 	if x != nil {
 		return x.Seconds
+	}
+	return 0
+}
+
+func (x *SetRoomStatusRequest) GetUntil() int64 {
+	if x != nil {
+		return x.Until
 	}
 	return 0
 }
@@ -2422,29 +2470,34 @@ var File_actors_feature_rooms_rooms_proto protoreflect.FileDescriptor
 
 const file_actors_feature_rooms_rooms_proto_rawDesc = "" +
 	"\n" +
-	" actors/feature/rooms/rooms.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a&actors/feature/messages/messages.proto\x1a\x17actors/pb/options.proto\"\x9e\x01\n" +
+	" actors/feature/rooms/rooms.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a(actors/feature/directory/directory.proto\x1a&actors/feature/messages/messages.proto\x1a\x17actors/pb/options.proto\"\xce\x01\n" +
 	"\bRoomInfo\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\"\n" +
 	"\fannouncement\x18\x03 \x01(\tR\fannouncement\x12\x14\n" +
 	"\x05seats\x18\x04 \x01(\rR\x05seats\x12\x1b\n" +
-	"\tmuted_all\x18\x05 \x01(\bR\bmutedAll\"\x8c\x01\n" +
+	"\tmuted_all\x18\x05 \x01(\bR\bmutedAll\x12.\n" +
+	"\adetails\x18\x06 \x01(\v2\x14.kith.v1.ChatDetailsR\adetails\"\xc2\x01\n" +
 	"\x11CreateRoomRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x18\n" +
 	"\x04name\x18\x02 \x01(\tB\x04\xb8\xb5\x18\x01R\x04name\x12(\n" +
 	"\fannouncement\x18\x03 \x01(\tB\x04\xb8\xb5\x18\x01R\fannouncement\x12\x14\n" +
-	"\x05seats\x18\x04 \x01(\rR\x05seats\"=\n" +
+	"\x05seats\x18\x04 \x01(\rR\x05seats\x124\n" +
+	"\adetails\x18\x05 \x01(\v2\x14.kith.v1.ChatDetailsB\x04\xb8\xb5\x18\x01R\adetails\"=\n" +
 	"\x12CreateRoomResponse\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"9\n" +
 	"\x0eGetRoomRequest\x12'\n" +
-	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"\xcc\x01\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"\x86\x02\n" +
 	"\x0fGetRoomResponse\x12%\n" +
 	"\x04room\x18\x01 \x01(\v2\x11.kith.v1.RoomInfoR\x04room\x12\x16\n" +
 	"\x06people\x18\x02 \x01(\rR\x06people\x120\n" +
 	"\x06status\x18\x03 \x01(\x0e2\x18.kith.v1.RoomStatus.KindR\x06status\x12\x14\n" +
 	"\x05until\x18\x04 \x01(\x03R\x05until\x122\n" +
-	"\aoffered\x18\x05 \x01(\x0e2\x18.kith.v1.RoomStatus.KindR\aoffered\"\x98\x02\n" +
+	"\aoffered\x18\x05 \x01(\x0e2\x18.kith.v1.RoomStatus.KindR\aoffered\x12\x19\n" +
+	"\bowner_id\x18\x06 \x01(\tR\aownerId\x12\x1d\n" +
+	"\n" +
+	"created_at\x18\a \x01(\x03R\tcreatedAt\"\xce\x02\n" +
 	"\x11ChangeRoomRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
@@ -2452,7 +2505,8 @@ const file_actors_feature_rooms_rooms_proto_rawDesc = "" +
 	"\x04name\x18\x03 \x01(\tB\x04\xb8\xb5\x18\x01H\x00R\x04name\x88\x01\x01\x12-\n" +
 	"\fannouncement\x18\x04 \x01(\tB\x04\xb8\xb5\x18\x01H\x01R\fannouncement\x88\x01\x01\x12\x19\n" +
 	"\x05seats\x18\x05 \x01(\rH\x02R\x05seats\x88\x01\x01\x12 \n" +
-	"\tmuted_all\x18\x06 \x01(\bH\x03R\bmutedAll\x88\x01\x01B\a\n" +
+	"\tmuted_all\x18\x06 \x01(\bH\x03R\bmutedAll\x88\x01\x01\x124\n" +
+	"\adetails\x18\a \x01(\v2\x14.kith.v1.ChatDetailsB\x04\xb8\xb5\x18\x01R\adetailsB\a\n" +
 	"\x05_nameB\x0f\n" +
 	"\r_announcementB\b\n" +
 	"\x06_seatsB\f\n" +
@@ -2486,14 +2540,15 @@ const file_actors_feature_rooms_rooms_proto_rawDesc = "" +
 	"\x12RoomPeopleResponse\x12+\n" +
 	"\x06people\x18\x01 \x03(\v2\x13.kith.v1.RoomStatusR\x06people\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\x12\x14\n" +
-	"\x05count\x18\x03 \x01(\rR\x05count\"\xbf\x01\n" +
+	"\x05count\x18\x03 \x01(\rR\x05count\"\xd5\x01\n" +
 	"\x14SetRoomStatusRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x17\n" +
 	"\auser_id\x18\x03 \x01(\tR\x06userId\x12,\n" +
 	"\x04kind\x18\x04 \x01(\x0e2\x18.kith.v1.RoomStatus.KindR\x04kind\x12\x18\n" +
-	"\aseconds\x18\x05 \x01(\rR\aseconds\"\x17\n" +
+	"\aseconds\x18\x05 \x01(\rR\aseconds\x12\x14\n" +
+	"\x05until\x18\x06 \x01(\x03R\x05until\"\x17\n" +
 	"\x15SetRoomStatusResponse\"\x92\x01\n" +
 	"\x16AnswerRoomOfferRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
@@ -2585,9 +2640,10 @@ const file_actors_feature_rooms_rooms_proto_rawDesc = "" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:@\x9a\xb5\x18<\b\x92\x03\x1a)to keep an app’s custom room attributes0\x03@\x01J\x01\bR\x03keyX\x01\"c\n" +
 	"\aOwnRoom\x12!\n" +
-	"\x04role\x18\x01 \x01(\x0e2\r.kith.v1.RoleR\x04role:5\x9a\xb5\x181\b\x93\x03\x1a\x1cto list the rooms you manage*\x05rooms0\x01@\x01J\x01\x04X\x012\x9a\f\n" +
+	"\x04role\x18\x01 \x01(\x0e2\r.kith.v1.RoleR\x04role:5\x9a\xb5\x181\b\x93\x03\x1a\x1cto list the rooms you manage*\x05rooms0\x01@\x01J\x01\x04X\x012\xea\f\n" +
 	"\x05Rooms\x12P\n" +
-	"\x06Create\x12\x1a.kith.v1.CreateRoomRequest\x1a\x1b.kith.v1.CreateRoomResponse\"\r\x8a\xb5\x18\t\b\x02\x18\x01@\x01\x98\x02\x01\x12X\n" +
+	"\x06Create\x12\x1a.kith.v1.CreateRoomRequest\x1a\x1b.kith.v1.CreateRoomResponse\"\r\x8a\xb5\x18\t\b\x02\x18\x01@\x01\x98\x02\x01\x12N\n" +
+	"\x04List\x12\x19.kith.v1.ListRoomsRequest\x1a\x1a.kith.v1.ListRoomsResponse\"\x0f\x8a\xb5\x18\b\b\x04(\x01@\x01p\x05\x90\x02\x01\x12X\n" +
 	"\x03Get\x12\x17.kith.v1.GetRoomRequest\x1a\x18.kith.v1.GetRoomResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12a\n" +
 	"\x06Change\x12\x1a.kith.v1.ChangeRoomRequest\x1a\x1b.kith.v1.ChangeRoomResponse\"\x1e\x8a\xb5\x18\x1a\b\x02\x12\x0fconversation_id@\x01p\x05\x98\x02\x02\x12f\n" +
 	"\bDissolve\x12\x1c.kith.v1.DissolveRoomRequest\x1a\x1d.kith.v1.DissolveRoomResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x12G\n" +
@@ -2665,68 +2721,76 @@ var file_actors_feature_rooms_rooms_proto_goTypes = []any{
 	(*RoomStatus)(nil),               // 41: kith.v1.RoomStatus
 	(*RoomAttribute)(nil),            // 42: kith.v1.RoomAttribute
 	(*OwnRoom)(nil),                  // 43: kith.v1.OwnRoom
-	(*Content)(nil),                  // 44: kith.v1.Content
-	(Role)(0),                        // 45: kith.v1.Role
+	(*ChatDetails)(nil),              // 44: kith.v1.ChatDetails
+	(*Content)(nil),                  // 45: kith.v1.Content
+	(Role)(0),                        // 46: kith.v1.Role
+	(*ListRoomsRequest)(nil),         // 47: kith.v1.ListRoomsRequest
+	(*ListRoomsResponse)(nil),        // 48: kith.v1.ListRoomsResponse
 }
 var file_actors_feature_rooms_rooms_proto_depIdxs = []int32{
-	2,  // 0: kith.v1.GetRoomResponse.room:type_name -> kith.v1.RoomInfo
-	1,  // 1: kith.v1.GetRoomResponse.status:type_name -> kith.v1.RoomStatus.Kind
-	1,  // 2: kith.v1.GetRoomResponse.offered:type_name -> kith.v1.RoomStatus.Kind
-	6,  // 3: kith.v1.OwnRoomsResponse.rooms:type_name -> kith.v1.GetRoomResponse
-	44, // 4: kith.v1.SendToRoomRequest.content:type_name -> kith.v1.Content
-	0,  // 5: kith.v1.SendToRoomRequest.priority:type_name -> kith.v1.SendToRoomRequest.Priority
-	41, // 6: kith.v1.RoomPeopleResponse.people:type_name -> kith.v1.RoomStatus
-	1,  // 7: kith.v1.SetRoomStatusRequest.kind:type_name -> kith.v1.RoomStatus.Kind
-	1,  // 8: kith.v1.AnswerRoomOfferRequest.accept:type_name -> kith.v1.RoomStatus.Kind
-	41, // 9: kith.v1.RoomStatusesResponse.people:type_name -> kith.v1.RoomStatus
-	42, // 10: kith.v1.RoomAttributesResponse.attributes:type_name -> kith.v1.RoomAttribute
-	45, // 11: kith.v1.NoteRoomRequest.role:type_name -> kith.v1.Role
-	44, // 12: kith.v1.RoomMessage.content:type_name -> kith.v1.Content
-	0,  // 13: kith.v1.RoomMessage.priority:type_name -> kith.v1.SendToRoomRequest.Priority
-	45, // 14: kith.v1.RoomMessage.role:type_name -> kith.v1.Role
-	2,  // 15: kith.v1.RoomChanged.room:type_name -> kith.v1.RoomInfo
-	1,  // 16: kith.v1.RoomStatusChanged.kind:type_name -> kith.v1.RoomStatus.Kind
-	1,  // 17: kith.v1.RoomStatusChanged.offered:type_name -> kith.v1.RoomStatus.Kind
-	1,  // 18: kith.v1.RoomStatus.kind:type_name -> kith.v1.RoomStatus.Kind
-	1,  // 19: kith.v1.RoomStatus.offered:type_name -> kith.v1.RoomStatus.Kind
-	45, // 20: kith.v1.OwnRoom.role:type_name -> kith.v1.Role
-	3,  // 21: kith.v1.Rooms.Create:input_type -> kith.v1.CreateRoomRequest
-	5,  // 22: kith.v1.Rooms.Get:input_type -> kith.v1.GetRoomRequest
-	7,  // 23: kith.v1.Rooms.Change:input_type -> kith.v1.ChangeRoomRequest
-	9,  // 24: kith.v1.Rooms.Dissolve:input_type -> kith.v1.DissolveRoomRequest
-	11, // 25: kith.v1.Rooms.Own:input_type -> kith.v1.OwnRoomsRequest
-	13, // 26: kith.v1.Rooms.Send:input_type -> kith.v1.SendToRoomRequest
-	15, // 27: kith.v1.Rooms.People:input_type -> kith.v1.RoomPeopleRequest
-	17, // 28: kith.v1.Rooms.SetStatus:input_type -> kith.v1.SetRoomStatusRequest
-	19, // 29: kith.v1.Rooms.AnswerOffer:input_type -> kith.v1.AnswerRoomOfferRequest
-	21, // 30: kith.v1.Rooms.Statuses:input_type -> kith.v1.RoomStatusesRequest
-	23, // 31: kith.v1.Rooms.SetAttribute:input_type -> kith.v1.SetRoomAttributeRequest
-	25, // 32: kith.v1.Rooms.Attributes:input_type -> kith.v1.RoomAttributesRequest
-	27, // 33: kith.v1.Rooms.MayEnter:input_type -> kith.v1.MayEnterRoomRequest
-	29, // 34: kith.v1.Rooms.IsPresent:input_type -> kith.v1.IsInRoomRequest
-	31, // 35: kith.v1.Rooms.ApplyBlock:input_type -> kith.v1.ApplyRoomBlockRequest
-	33, // 36: kith.v1.Rooms.Note:input_type -> kith.v1.NoteRoomRequest
-	4,  // 37: kith.v1.Rooms.Create:output_type -> kith.v1.CreateRoomResponse
-	6,  // 38: kith.v1.Rooms.Get:output_type -> kith.v1.GetRoomResponse
-	8,  // 39: kith.v1.Rooms.Change:output_type -> kith.v1.ChangeRoomResponse
-	10, // 40: kith.v1.Rooms.Dissolve:output_type -> kith.v1.DissolveRoomResponse
-	12, // 41: kith.v1.Rooms.Own:output_type -> kith.v1.OwnRoomsResponse
-	14, // 42: kith.v1.Rooms.Send:output_type -> kith.v1.SendToRoomResponse
-	16, // 43: kith.v1.Rooms.People:output_type -> kith.v1.RoomPeopleResponse
-	18, // 44: kith.v1.Rooms.SetStatus:output_type -> kith.v1.SetRoomStatusResponse
-	20, // 45: kith.v1.Rooms.AnswerOffer:output_type -> kith.v1.AnswerRoomOfferResponse
-	22, // 46: kith.v1.Rooms.Statuses:output_type -> kith.v1.RoomStatusesResponse
-	24, // 47: kith.v1.Rooms.SetAttribute:output_type -> kith.v1.SetRoomAttributeResponse
-	26, // 48: kith.v1.Rooms.Attributes:output_type -> kith.v1.RoomAttributesResponse
-	28, // 49: kith.v1.Rooms.MayEnter:output_type -> kith.v1.MayEnterRoomResponse
-	30, // 50: kith.v1.Rooms.IsPresent:output_type -> kith.v1.IsInRoomResponse
-	32, // 51: kith.v1.Rooms.ApplyBlock:output_type -> kith.v1.ApplyRoomBlockResponse
-	34, // 52: kith.v1.Rooms.Note:output_type -> kith.v1.NoteRoomResponse
-	37, // [37:53] is the sub-list for method output_type
-	21, // [21:37] is the sub-list for method input_type
-	21, // [21:21] is the sub-list for extension type_name
-	21, // [21:21] is the sub-list for extension extendee
-	0,  // [0:21] is the sub-list for field type_name
+	44, // 0: kith.v1.RoomInfo.details:type_name -> kith.v1.ChatDetails
+	44, // 1: kith.v1.CreateRoomRequest.details:type_name -> kith.v1.ChatDetails
+	2,  // 2: kith.v1.GetRoomResponse.room:type_name -> kith.v1.RoomInfo
+	1,  // 3: kith.v1.GetRoomResponse.status:type_name -> kith.v1.RoomStatus.Kind
+	1,  // 4: kith.v1.GetRoomResponse.offered:type_name -> kith.v1.RoomStatus.Kind
+	44, // 5: kith.v1.ChangeRoomRequest.details:type_name -> kith.v1.ChatDetails
+	6,  // 6: kith.v1.OwnRoomsResponse.rooms:type_name -> kith.v1.GetRoomResponse
+	45, // 7: kith.v1.SendToRoomRequest.content:type_name -> kith.v1.Content
+	0,  // 8: kith.v1.SendToRoomRequest.priority:type_name -> kith.v1.SendToRoomRequest.Priority
+	41, // 9: kith.v1.RoomPeopleResponse.people:type_name -> kith.v1.RoomStatus
+	1,  // 10: kith.v1.SetRoomStatusRequest.kind:type_name -> kith.v1.RoomStatus.Kind
+	1,  // 11: kith.v1.AnswerRoomOfferRequest.accept:type_name -> kith.v1.RoomStatus.Kind
+	41, // 12: kith.v1.RoomStatusesResponse.people:type_name -> kith.v1.RoomStatus
+	42, // 13: kith.v1.RoomAttributesResponse.attributes:type_name -> kith.v1.RoomAttribute
+	46, // 14: kith.v1.NoteRoomRequest.role:type_name -> kith.v1.Role
+	45, // 15: kith.v1.RoomMessage.content:type_name -> kith.v1.Content
+	0,  // 16: kith.v1.RoomMessage.priority:type_name -> kith.v1.SendToRoomRequest.Priority
+	46, // 17: kith.v1.RoomMessage.role:type_name -> kith.v1.Role
+	2,  // 18: kith.v1.RoomChanged.room:type_name -> kith.v1.RoomInfo
+	1,  // 19: kith.v1.RoomStatusChanged.kind:type_name -> kith.v1.RoomStatus.Kind
+	1,  // 20: kith.v1.RoomStatusChanged.offered:type_name -> kith.v1.RoomStatus.Kind
+	1,  // 21: kith.v1.RoomStatus.kind:type_name -> kith.v1.RoomStatus.Kind
+	1,  // 22: kith.v1.RoomStatus.offered:type_name -> kith.v1.RoomStatus.Kind
+	46, // 23: kith.v1.OwnRoom.role:type_name -> kith.v1.Role
+	3,  // 24: kith.v1.Rooms.Create:input_type -> kith.v1.CreateRoomRequest
+	47, // 25: kith.v1.Rooms.List:input_type -> kith.v1.ListRoomsRequest
+	5,  // 26: kith.v1.Rooms.Get:input_type -> kith.v1.GetRoomRequest
+	7,  // 27: kith.v1.Rooms.Change:input_type -> kith.v1.ChangeRoomRequest
+	9,  // 28: kith.v1.Rooms.Dissolve:input_type -> kith.v1.DissolveRoomRequest
+	11, // 29: kith.v1.Rooms.Own:input_type -> kith.v1.OwnRoomsRequest
+	13, // 30: kith.v1.Rooms.Send:input_type -> kith.v1.SendToRoomRequest
+	15, // 31: kith.v1.Rooms.People:input_type -> kith.v1.RoomPeopleRequest
+	17, // 32: kith.v1.Rooms.SetStatus:input_type -> kith.v1.SetRoomStatusRequest
+	19, // 33: kith.v1.Rooms.AnswerOffer:input_type -> kith.v1.AnswerRoomOfferRequest
+	21, // 34: kith.v1.Rooms.Statuses:input_type -> kith.v1.RoomStatusesRequest
+	23, // 35: kith.v1.Rooms.SetAttribute:input_type -> kith.v1.SetRoomAttributeRequest
+	25, // 36: kith.v1.Rooms.Attributes:input_type -> kith.v1.RoomAttributesRequest
+	27, // 37: kith.v1.Rooms.MayEnter:input_type -> kith.v1.MayEnterRoomRequest
+	29, // 38: kith.v1.Rooms.IsPresent:input_type -> kith.v1.IsInRoomRequest
+	31, // 39: kith.v1.Rooms.ApplyBlock:input_type -> kith.v1.ApplyRoomBlockRequest
+	33, // 40: kith.v1.Rooms.Note:input_type -> kith.v1.NoteRoomRequest
+	4,  // 41: kith.v1.Rooms.Create:output_type -> kith.v1.CreateRoomResponse
+	48, // 42: kith.v1.Rooms.List:output_type -> kith.v1.ListRoomsResponse
+	6,  // 43: kith.v1.Rooms.Get:output_type -> kith.v1.GetRoomResponse
+	8,  // 44: kith.v1.Rooms.Change:output_type -> kith.v1.ChangeRoomResponse
+	10, // 45: kith.v1.Rooms.Dissolve:output_type -> kith.v1.DissolveRoomResponse
+	12, // 46: kith.v1.Rooms.Own:output_type -> kith.v1.OwnRoomsResponse
+	14, // 47: kith.v1.Rooms.Send:output_type -> kith.v1.SendToRoomResponse
+	16, // 48: kith.v1.Rooms.People:output_type -> kith.v1.RoomPeopleResponse
+	18, // 49: kith.v1.Rooms.SetStatus:output_type -> kith.v1.SetRoomStatusResponse
+	20, // 50: kith.v1.Rooms.AnswerOffer:output_type -> kith.v1.AnswerRoomOfferResponse
+	22, // 51: kith.v1.Rooms.Statuses:output_type -> kith.v1.RoomStatusesResponse
+	24, // 52: kith.v1.Rooms.SetAttribute:output_type -> kith.v1.SetRoomAttributeResponse
+	26, // 53: kith.v1.Rooms.Attributes:output_type -> kith.v1.RoomAttributesResponse
+	28, // 54: kith.v1.Rooms.MayEnter:output_type -> kith.v1.MayEnterRoomResponse
+	30, // 55: kith.v1.Rooms.IsPresent:output_type -> kith.v1.IsInRoomResponse
+	32, // 56: kith.v1.Rooms.ApplyBlock:output_type -> kith.v1.ApplyRoomBlockResponse
+	34, // 57: kith.v1.Rooms.Note:output_type -> kith.v1.NoteRoomResponse
+	41, // [41:58] is the sub-list for method output_type
+	24, // [24:41] is the sub-list for method input_type
+	24, // [24:24] is the sub-list for extension type_name
+	24, // [24:24] is the sub-list for extension extendee
+	0,  // [0:24] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_rooms_rooms_proto_init() }
@@ -2735,6 +2799,7 @@ func file_actors_feature_rooms_rooms_proto_init() {
 		return
 	}
 	file_actors_conversation_conversation_proto_init()
+	file_actors_feature_directory_directory_proto_init()
 	file_actors_feature_messages_messages_proto_init()
 	file_actors_pb_options_proto_init()
 	file_actors_feature_rooms_rooms_proto_msgTypes[5].OneofWrappers = []any{}

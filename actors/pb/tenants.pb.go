@@ -796,6 +796,7 @@ type StoredTenant struct {
 	ChangedAt     int64                  `protobuf:"varint,11,opt,name=changed_at,json=changedAt,proto3" json:"changed_at,omitempty"` // When the state last changed, in Unix milliseconds.
 	DeleteAt      int64                  `protobuf:"varint,12,opt,name=delete_at,json=deleteAt,proto3" json:"delete_at,omitempty"`    // When a suspended tenant will be deleted, in Unix milliseconds.
 	Version       uint64                 `protobuf:"varint,13,opt,name=version,proto3" json:"version,omitempty"`                      // The registry's version when this row was last written.
+	Owner         string                 `protobuf:"bytes,111,opt,name=owner,proto3" json:"owner,omitempty"`                          // The user ID of the developer who created it in the portal, if any.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -919,6 +920,13 @@ func (x *StoredTenant) GetVersion() uint64 {
 		return x.Version
 	}
 	return 0
+}
+
+func (x *StoredTenant) GetOwner() string {
+	if x != nil {
+		return x.Owner
+	}
+	return ""
 }
 
 // A TenantSetting has either a plain or an encrypted value.
@@ -1206,7 +1214,7 @@ const file_actors_feature_tenants_tenants_proto_rawDesc = "" +
 	"\x13ListTenantsResponse\x12/\n" +
 	"\atenants\x18\x01 \x03(\v2\x15.kith.v1.StoredTenantR\atenants\x12\x12\n" +
 	"\x04more\x18\x02 \x01(\bR\x04more\x12\x14\n" +
-	"\x05total\x18\x03 \x01(\rR\x05total\"\xa5\x04\n" +
+	"\x05total\x18\x03 \x01(\rR\x05total\"\xbb\x04\n" +
 	"\fStoredTenant\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\rR\x06number\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x10\n" +
@@ -1223,7 +1231,8 @@ const file_actors_feature_tenants_tenants_proto_rawDesc = "" +
 	"\n" +
 	"changed_at\x18\v \x01(\x03R\tchangedAt\x12\x1b\n" +
 	"\tdelete_at\x18\f \x01(\x03R\bdeleteAt\x12\x18\n" +
-	"\aversion\x18\r \x01(\x04R\aversion\"T\n" +
+	"\aversion\x18\r \x01(\x04R\aversion\x12\x14\n" +
+	"\x05owner\x18o \x01(\tR\x05owner\"T\n" +
 	"\x05State\x12\x15\n" +
 	"\x11STATE_UNSPECIFIED\x10\x00\x12\n" +
 	"\n" +

@@ -445,6 +445,340 @@ func (x *CheckMessageResponse) GetBusy() bool {
 	return false
 }
 
+// A CallbackMessage is a message as a callback receives it.
+type CallbackMessage struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	Type           Conversation_Type      `protobuf:"varint,2,opt,name=type,proto3,enum=kith.v1.Conversation_Type" json:"type,omitempty"`
+	From           string                 `protobuf:"bytes,3,opt,name=from,proto3" json:"from,omitempty"` // Empty if the tenant sent the message.
+	Peer           string                 `protobuf:"bytes,4,opt,name=peer,proto3" json:"peer,omitempty"` // The recipient of a direct message.
+	Seq            uint64                 `protobuf:"varint,5,opt,name=seq,proto3" json:"seq,omitempty"`  // Zero if the message is not stored.
+	At             int64                  `protobuf:"varint,6,opt,name=at,proto3" json:"at,omitempty"`    // Unix milliseconds. Zero before sending.
+	Content        *Content               `protobuf:"bytes,7,opt,name=content,proto3" json:"content,omitempty"`
+	RevokedSeq     uint64                 `protobuf:"varint,8,opt,name=revoked_seq,json=revokedSeq,proto3" json:"revoked_seq,omitempty"` // For a revocation, the seq of the revoked message.
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *CallbackMessage) Reset() {
+	*x = CallbackMessage{}
+	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CallbackMessage) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CallbackMessage) ProtoMessage() {}
+
+func (x *CallbackMessage) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CallbackMessage.ProtoReflect.Descriptor instead.
+func (*CallbackMessage) Descriptor() ([]byte, []int) {
+	return file_actors_feature_webhooks_webhooks_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *CallbackMessage) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+func (x *CallbackMessage) GetType() Conversation_Type {
+	if x != nil {
+		return x.Type
+	}
+	return Conversation_TYPE_UNSPECIFIED
+}
+
+func (x *CallbackMessage) GetFrom() string {
+	if x != nil {
+		return x.From
+	}
+	return ""
+}
+
+func (x *CallbackMessage) GetPeer() string {
+	if x != nil {
+		return x.Peer
+	}
+	return ""
+}
+
+func (x *CallbackMessage) GetSeq() uint64 {
+	if x != nil {
+		return x.Seq
+	}
+	return 0
+}
+
+func (x *CallbackMessage) GetAt() int64 {
+	if x != nil {
+		return x.At
+	}
+	return 0
+}
+
+func (x *CallbackMessage) GetContent() *Content {
+	if x != nil {
+		return x.Content
+	}
+	return nil
+}
+
+func (x *CallbackMessage) GetRevokedSeq() uint64 {
+	if x != nil {
+		return x.RevokedSeq
+	}
+	return 0
+}
+
+type PreSendRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Messages      []*CallbackMessage     `protobuf:"bytes,1,rep,name=messages,proto3" json:"messages,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PreSendRequest) Reset() {
+	*x = PreSendRequest{}
+	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PreSendRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PreSendRequest) ProtoMessage() {}
+
+func (x *PreSendRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PreSendRequest.ProtoReflect.Descriptor instead.
+func (*PreSendRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_webhooks_webhooks_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *PreSendRequest) GetMessages() []*CallbackMessage {
+	if x != nil {
+		return x.Messages
+	}
+	return nil
+}
+
+type PreSendResponse struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Refused bool                   `protobuf:"varint,1,opt,name=refused,proto3" json:"refused,omitempty"`
+	Code    string                 `protobuf:"bytes,2,opt,name=code,proto3" json:"code,omitempty"`      // The reason for a refusal, which is shown to the sender.
+	Busy    bool                   `protobuf:"varint,3,opt,name=busy,proto3" json:"busy,omitempty"`     // As in CheckMessageResponse.
+	Failed  bool                   `protobuf:"varint,4,opt,name=failed,proto3" json:"failed,omitempty"` // A callback with on_failure = "refuse" gave no valid response.
+	// Empty if nothing was rewritten. Otherwise, the content of each message, which must be validated again.
+	Contents      []*Content `protobuf:"bytes,5,rep,name=contents,proto3" json:"contents,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PreSendResponse) Reset() {
+	*x = PreSendResponse{}
+	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PreSendResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PreSendResponse) ProtoMessage() {}
+
+func (x *PreSendResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PreSendResponse.ProtoReflect.Descriptor instead.
+func (*PreSendResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_webhooks_webhooks_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *PreSendResponse) GetRefused() bool {
+	if x != nil {
+		return x.Refused
+	}
+	return false
+}
+
+func (x *PreSendResponse) GetCode() string {
+	if x != nil {
+		return x.Code
+	}
+	return ""
+}
+
+func (x *PreSendResponse) GetBusy() bool {
+	if x != nil {
+		return x.Busy
+	}
+	return false
+}
+
+func (x *PreSendResponse) GetFailed() bool {
+	if x != nil {
+		return x.Failed
+	}
+	return false
+}
+
+func (x *PreSendResponse) GetContents() []*Content {
+	if x != nil {
+		return x.Contents
+	}
+	return nil
+}
+
+type ShowCallbackRequest struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
+	Recipients     bool                   `protobuf:"varint,3,opt,name=recipients,proto3" json:"recipients,omitempty"` // Also list the message's recipients.
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *ShowCallbackRequest) Reset() {
+	*x = ShowCallbackRequest{}
+	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ShowCallbackRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ShowCallbackRequest) ProtoMessage() {}
+
+func (x *ShowCallbackRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ShowCallbackRequest.ProtoReflect.Descriptor instead.
+func (*ShowCallbackRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_webhooks_webhooks_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *ShowCallbackRequest) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+func (x *ShowCallbackRequest) GetSeq() uint64 {
+	if x != nil {
+		return x.Seq
+	}
+	return 0
+}
+
+func (x *ShowCallbackRequest) GetRecipients() bool {
+	if x != nil {
+		return x.Recipients
+	}
+	return false
+}
+
+type ShowCallbackResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Message       *CallbackMessage       `protobuf:"bytes,1,opt,name=message,proto3" json:"message,omitempty"` // Absent if there is nothing to deliver.
+	Recipients    []string               `protobuf:"bytes,2,rep,name=recipients,proto3" json:"recipients,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ShowCallbackResponse) Reset() {
+	*x = ShowCallbackResponse{}
+	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ShowCallbackResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ShowCallbackResponse) ProtoMessage() {}
+
+func (x *ShowCallbackResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_webhooks_webhooks_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ShowCallbackResponse.ProtoReflect.Descriptor instead.
+func (*ShowCallbackResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_webhooks_webhooks_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *ShowCallbackResponse) GetMessage() *CallbackMessage {
+	if x != nil {
+		return x.Message
+	}
+	return nil
+}
+
+func (x *ShowCallbackResponse) GetRecipients() []string {
+	if x != nil {
+		return x.Recipients
+	}
+	return nil
+}
+
 var File_actors_feature_webhooks_webhooks_proto protoreflect.FileDescriptor
 
 const file_actors_feature_webhooks_webhooks_proto_rawDesc = "" +
@@ -478,9 +812,40 @@ const file_actors_feature_webhooks_webhooks_proto_rawDesc = "" +
 	"\x14CheckMessageResponse\x12\x18\n" +
 	"\arefused\x18\x01 \x01(\bR\arefused\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x12\n" +
-	"\x04busy\x18\x03 \x01(\bR\x04busy2\x80\x03\n" +
+	"\x04busy\x18\x03 \x01(\bR\x04busy\"\x81\x02\n" +
+	"\x0fCallbackMessage\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12.\n" +
+	"\x04type\x18\x02 \x01(\x0e2\x1a.kith.v1.Conversation.TypeR\x04type\x12\x12\n" +
+	"\x04from\x18\x03 \x01(\tR\x04from\x12\x12\n" +
+	"\x04peer\x18\x04 \x01(\tR\x04peer\x12\x10\n" +
+	"\x03seq\x18\x05 \x01(\x04R\x03seq\x12\x0e\n" +
+	"\x02at\x18\x06 \x01(\x03R\x02at\x12*\n" +
+	"\acontent\x18\a \x01(\v2\x10.kith.v1.ContentR\acontent\x12\x1f\n" +
+	"\vrevoked_seq\x18\b \x01(\x04R\n" +
+	"revokedSeq\"F\n" +
+	"\x0ePreSendRequest\x124\n" +
+	"\bmessages\x18\x01 \x03(\v2\x18.kith.v1.CallbackMessageR\bmessages\"\x99\x01\n" +
+	"\x0fPreSendResponse\x12\x18\n" +
+	"\arefused\x18\x01 \x01(\bR\arefused\x12\x12\n" +
+	"\x04code\x18\x02 \x01(\tR\x04code\x12\x12\n" +
+	"\x04busy\x18\x03 \x01(\bR\x04busy\x12\x16\n" +
+	"\x06failed\x18\x04 \x01(\bR\x06failed\x12,\n" +
+	"\bcontents\x18\x05 \x03(\v2\x10.kith.v1.ContentR\bcontents\"p\n" +
+	"\x13ShowCallbackRequest\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
+	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x1e\n" +
+	"\n" +
+	"recipients\x18\x03 \x01(\bR\n" +
+	"recipients\"j\n" +
+	"\x14ShowCallbackResponse\x122\n" +
+	"\amessage\x18\x01 \x01(\v2\x18.kith.v1.CallbackMessageR\amessage\x12\x1e\n" +
+	"\n" +
+	"recipients\x18\x02 \x03(\tR\n" +
+	"recipients2\xba\x04\n" +
 	"\bWebhooks\x12S\n" +
-	"\x05Check\x12\x1c.kith.v1.CheckMessageRequest\x1a\x1d.kith.v1.CheckMessageResponse\"\r\x8a\xb5\x18\x06\b\x03(\x01@\x01\x90\x02\x01\x12a\n" +
+	"\x05Check\x12\x1c.kith.v1.CheckMessageRequest\x1a\x1d.kith.v1.CheckMessageResponse\"\r\x8a\xb5\x18\x06\b\x03(\x01@\x01\x90\x02\x01\x12K\n" +
+	"\aPreSend\x12\x17.kith.v1.PreSendRequest\x1a\x18.kith.v1.PreSendResponse\"\r\x8a\xb5\x18\x06\b\x03(\x01@\x01\x90\x02\x01\x12k\n" +
+	"\fShowCallback\x12\x1c.kith.v1.ShowCallbackRequest\x1a\x1d.kith.v1.ShowCallbackResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12a\n" +
 	"\x04Show\x12\x1b.kith.v1.ShowWebhookRequest\x1a\x1c.kith.v1.ShowWebhookResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12^\n" +
 	"\vShowAccount\x12\".kith.v1.ShowAccountWebhookRequest\x1a\x1c.kith.v1.ShowWebhookResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12\\\n" +
 	"\n" +
@@ -498,7 +863,7 @@ func file_actors_feature_webhooks_webhooks_proto_rawDescGZIP() []byte {
 	return file_actors_feature_webhooks_webhooks_proto_rawDescData
 }
 
-var file_actors_feature_webhooks_webhooks_proto_msgTypes = make([]protoimpl.MessageInfo, 7)
+var file_actors_feature_webhooks_webhooks_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
 var file_actors_feature_webhooks_webhooks_proto_goTypes = []any{
 	(*ShowWebhookRequest)(nil),        // 0: kith.v1.ShowWebhookRequest
 	(*ShowAccountWebhookRequest)(nil), // 1: kith.v1.ShowAccountWebhookRequest
@@ -507,31 +872,45 @@ var file_actors_feature_webhooks_webhooks_proto_goTypes = []any{
 	(*WebhookSetting)(nil),            // 4: kith.v1.WebhookSetting
 	(*CheckMessageRequest)(nil),       // 5: kith.v1.CheckMessageRequest
 	(*CheckMessageResponse)(nil),      // 6: kith.v1.CheckMessageResponse
-	(*Event)(nil),                     // 7: kith.v1.Event
-	(Conversation_Type)(0),            // 8: kith.v1.Conversation.Type
-	(Readers_Kind)(0),                 // 9: kith.v1.Readers.Kind
-	(*Content)(nil),                   // 10: kith.v1.Content
+	(*CallbackMessage)(nil),           // 7: kith.v1.CallbackMessage
+	(*PreSendRequest)(nil),            // 8: kith.v1.PreSendRequest
+	(*PreSendResponse)(nil),           // 9: kith.v1.PreSendResponse
+	(*ShowCallbackRequest)(nil),       // 10: kith.v1.ShowCallbackRequest
+	(*ShowCallbackResponse)(nil),      // 11: kith.v1.ShowCallbackResponse
+	(*Event)(nil),                     // 12: kith.v1.Event
+	(Conversation_Type)(0),            // 13: kith.v1.Conversation.Type
+	(Readers_Kind)(0),                 // 14: kith.v1.Readers.Kind
+	(*Content)(nil),                   // 15: kith.v1.Content
 }
 var file_actors_feature_webhooks_webhooks_proto_depIdxs = []int32{
-	7,  // 0: kith.v1.ShowWebhookResponse.event:type_name -> kith.v1.Event
+	12, // 0: kith.v1.ShowWebhookResponse.event:type_name -> kith.v1.Event
 	4,  // 1: kith.v1.ShowWebhookResponse.setting:type_name -> kith.v1.WebhookSetting
-	8,  // 2: kith.v1.WebhookSetting.type:type_name -> kith.v1.Conversation.Type
-	9,  // 3: kith.v1.WebhookSetting.readers:type_name -> kith.v1.Readers.Kind
-	10, // 4: kith.v1.CheckMessageRequest.content:type_name -> kith.v1.Content
+	13, // 2: kith.v1.WebhookSetting.type:type_name -> kith.v1.Conversation.Type
+	14, // 3: kith.v1.WebhookSetting.readers:type_name -> kith.v1.Readers.Kind
+	15, // 4: kith.v1.CheckMessageRequest.content:type_name -> kith.v1.Content
 	4,  // 5: kith.v1.CheckMessageRequest.setting:type_name -> kith.v1.WebhookSetting
-	5,  // 6: kith.v1.Webhooks.Check:input_type -> kith.v1.CheckMessageRequest
-	0,  // 7: kith.v1.Webhooks.Show:input_type -> kith.v1.ShowWebhookRequest
-	1,  // 8: kith.v1.Webhooks.ShowAccount:input_type -> kith.v1.ShowAccountWebhookRequest
-	2,  // 9: kith.v1.Webhooks.ShowReport:input_type -> kith.v1.ShowReportWebhookRequest
-	6,  // 10: kith.v1.Webhooks.Check:output_type -> kith.v1.CheckMessageResponse
-	3,  // 11: kith.v1.Webhooks.Show:output_type -> kith.v1.ShowWebhookResponse
-	3,  // 12: kith.v1.Webhooks.ShowAccount:output_type -> kith.v1.ShowWebhookResponse
-	3,  // 13: kith.v1.Webhooks.ShowReport:output_type -> kith.v1.ShowWebhookResponse
-	10, // [10:14] is the sub-list for method output_type
-	6,  // [6:10] is the sub-list for method input_type
-	6,  // [6:6] is the sub-list for extension type_name
-	6,  // [6:6] is the sub-list for extension extendee
-	0,  // [0:6] is the sub-list for field type_name
+	13, // 6: kith.v1.CallbackMessage.type:type_name -> kith.v1.Conversation.Type
+	15, // 7: kith.v1.CallbackMessage.content:type_name -> kith.v1.Content
+	7,  // 8: kith.v1.PreSendRequest.messages:type_name -> kith.v1.CallbackMessage
+	15, // 9: kith.v1.PreSendResponse.contents:type_name -> kith.v1.Content
+	7,  // 10: kith.v1.ShowCallbackResponse.message:type_name -> kith.v1.CallbackMessage
+	5,  // 11: kith.v1.Webhooks.Check:input_type -> kith.v1.CheckMessageRequest
+	8,  // 12: kith.v1.Webhooks.PreSend:input_type -> kith.v1.PreSendRequest
+	10, // 13: kith.v1.Webhooks.ShowCallback:input_type -> kith.v1.ShowCallbackRequest
+	0,  // 14: kith.v1.Webhooks.Show:input_type -> kith.v1.ShowWebhookRequest
+	1,  // 15: kith.v1.Webhooks.ShowAccount:input_type -> kith.v1.ShowAccountWebhookRequest
+	2,  // 16: kith.v1.Webhooks.ShowReport:input_type -> kith.v1.ShowReportWebhookRequest
+	6,  // 17: kith.v1.Webhooks.Check:output_type -> kith.v1.CheckMessageResponse
+	9,  // 18: kith.v1.Webhooks.PreSend:output_type -> kith.v1.PreSendResponse
+	11, // 19: kith.v1.Webhooks.ShowCallback:output_type -> kith.v1.ShowCallbackResponse
+	3,  // 20: kith.v1.Webhooks.Show:output_type -> kith.v1.ShowWebhookResponse
+	3,  // 21: kith.v1.Webhooks.ShowAccount:output_type -> kith.v1.ShowWebhookResponse
+	3,  // 22: kith.v1.Webhooks.ShowReport:output_type -> kith.v1.ShowWebhookResponse
+	17, // [17:23] is the sub-list for method output_type
+	11, // [11:17] is the sub-list for method input_type
+	11, // [11:11] is the sub-list for extension type_name
+	11, // [11:11] is the sub-list for extension extendee
+	0,  // [0:11] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_webhooks_webhooks_proto_init() }
@@ -549,7 +928,7 @@ func file_actors_feature_webhooks_webhooks_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_webhooks_webhooks_proto_rawDesc), len(file_actors_feature_webhooks_webhooks_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   7,
+			NumMessages:   12,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

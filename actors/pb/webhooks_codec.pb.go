@@ -70,3 +70,47 @@ func (m *CheckMessageResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m
 func (m *CheckMessageResponse) CloneVT() *CheckMessageResponse {
 	return ProtoClone(m).(*CheckMessageResponse)
 }
+
+func (m *CallbackMessage) SizeVT() int                { return ProtoSize(m) }
+func (m *CallbackMessage) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *CallbackMessage) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *CallbackMessage) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *CallbackMessage) CloneVT() *CallbackMessage  { return ProtoClone(m).(*CallbackMessage) }
+
+func (m *PreSendRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *PreSendRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *PreSendRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *PreSendRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *PreSendRequest) CloneVT() *PreSendRequest   { return ProtoClone(m).(*PreSendRequest) }
+
+func (m *PreSendResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *PreSendResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *PreSendResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *PreSendResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *PreSendResponse) CloneVT() *PreSendResponse  { return ProtoClone(m).(*PreSendResponse) }
+
+func (m *ShowCallbackRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *ShowCallbackRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ShowCallbackRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *ShowCallbackRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ShowCallbackRequest) CloneVT() *ShowCallbackRequest {
+	return ProtoClone(m).(*ShowCallbackRequest)
+}
+
+func (m *ShowCallbackResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *ShowCallbackResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ShowCallbackResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *ShowCallbackResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ShowCallbackResponse) CloneVT() *ShowCallbackResponse {
+	return ProtoClone(m).(*ShowCallbackResponse)
+}

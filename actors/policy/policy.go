@@ -27,9 +27,8 @@ import (
 // Unlimited is the Duration value that means no time limit.
 const Unlimited time.Duration = -1
 
-// maxPolicyKeys limits the number of keys. A key's index fits in a byte, so reading a value needs no
-// bounds check.
-const maxPolicyKeys = 256
+// maxPolicyKeys limits the number of keys. Each one takes 8 bytes in every tenant's Policy.
+const maxPolicyKeys = 320
 
 // A Policy holds a tenant's settings. Declare each one next to the code that uses it, with NewInt,
 // NewDuration or NewBool. Any limit that tenants may want to change must be a policy key rather than a
@@ -74,7 +73,7 @@ func (p *Policy) Policy() *Policy { return p }
 type Provider interface{ Policy() *Policy }
 
 // Int is a key with an integer value.
-type Int uint8
+type Int uint16
 
 // Of returns the value for a tenant.
 func (k Int) Of(g Provider) int { return int(g.Policy().values[k]) }
@@ -83,7 +82,7 @@ func (k Int) Of(g Provider) int { return int(g.Policy().values[k]) }
 func (k Int) Set(p *Policy, value int) { p.values[k] = int64(value) }
 
 // Duration is a key with a duration value.
-type Duration uint8
+type Duration uint16
 
 // Of returns the value for a tenant.
 func (k Duration) Of(g Provider) time.Duration { return time.Duration(g.Policy().values[k]) }
@@ -92,7 +91,7 @@ func (k Duration) Of(g Provider) time.Duration { return time.Duration(g.Policy()
 func (k Duration) Set(p *Policy, value time.Duration) { p.values[k] = int64(value) }
 
 // Bool is a key with a boolean value.
-type Bool uint8
+type Bool uint16
 
 // Of returns the value for a tenant.
 func (k Bool) Of(g Provider) bool { return g.Policy().values[k] != 0 }
@@ -149,7 +148,7 @@ type Key struct {
 	Owner     string // the declaring package, such as "actors/feature/pins"
 	ServerSet bool   // see Setting.ServerSet
 
-	number                           uint8
+	number                           uint16
 	premium                          bool
 	kind                             any // the zero value of its type
 	minValue, maxValue, defaultValue int64
@@ -255,7 +254,7 @@ type policyKeys []*Key
 // allKeys holds every declared key. It is written only during package initialization.
 var allKeys policyKeys
 
-func declare[T int | time.Duration | bool](name string, defaultValue T, s Setting[T]) uint8 {
+func declare[T int | time.Duration | bool](name string, defaultValue T, s Setting[T]) uint16 {
 	return declareIn(&allKeys, owner(), name, defaultValue, s)
 }
 
@@ -270,10 +269,10 @@ func owner() string {
 	return strings.TrimPrefix(name, module)
 }
 
-func declareIn[T int | time.Duration | bool](keys *policyKeys, owner, name string, defaultValue T, s Setting[T]) uint8 {
+func declareIn[T int | time.Duration | bool](keys *policyKeys, owner, name string, defaultValue T, s Setting[T]) uint16 {
 	k := &Key{
 		Name: name, Unit: s.Unit, About: s.About, Owner: owner, ServerSet: s.ServerSet, premium: s.Premium,
-		number: uint8(len(*keys)), kind: *new(T), minValue: toNumber(s.Min), maxValue: toNumber(s.Max), defaultValue: toNumber(defaultValue),
+		number: uint16(len(*keys)), kind: *new(T), minValue: toNumber(s.Min), maxValue: toNumber(s.Max), defaultValue: toNumber(defaultValue),
 		profiles: map[string]int64{}, promised: map[string][2]int64{},
 	}
 	for profile, r := range s.Promised {

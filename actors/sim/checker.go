@@ -105,9 +105,11 @@ func (c *checker) observe(b *host.Activation, j *host.Job, env entity.Env, out *
 	if !c.oracleOff {
 		c.queued.effects = append(c.queued.effects, c.oracle.observeRights(ref, j, env.Now, out))
 	}
-	if c.w.cluster != nil {
+	switch {
+	case jobName(j) == "TenantDirectory.Reserve": // A Step sent it, not a client.
+	case c.w.cluster != nil:
 		c.w.cluster.observe(j.Call(), out)
-	} else if j.Call() != nil {
+	case j.Call() != nil:
 		c.checkOrder(j.Call())
 	}
 	if call := j.Call(); call != nil {
@@ -138,7 +140,7 @@ func (c *checker) observe(b *host.Activation, j *host.Job, env entity.Env, out *
 		c.queued.effects = append(c.queued.effects, c.oracle.observeEvent(e), c.oracle.observeMentions(e, env))
 	}
 	c.queued.effects = append(c.queued.effects, c.oracle.observeMemberRows(ref, out.Writes, false), c.oracle.observeReadMarkers(ref, out.Writes), c.oracle.observeSignals(ref, j, out), c.oracle.observePage(ref, j, out))
-	c.queued.effects = append(c.queued.effects, c.oracle.observeMeetups(ref, j, env.Now, out))
+	c.queued.effects = append(c.queued.effects, c.oracle.observeMeetups(ref, j, env.Now, out), c.oracle.observeCallSignals(ref, out))
 }
 
 // compare repeats the Step on the model, with an empty cache.

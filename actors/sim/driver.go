@@ -67,16 +67,16 @@ func (d *driver) next() *entity.Call {
 		plan func()
 	}{
 		{50, d.planLargeGroup}, {80, d.planFriendship}, {80, d.planFollow}, {50, d.planGuardian}, {100, d.planContactImport}, {80, d.planSignIn}, {400, d.planUsername}, {200, d.planDeclineInvitation},
-		{120, d.planEncounter}, {4, d.planWaves}, {200, d.planAccessories}, {400, d.planDiagnostics}, {300, d.planPremium}, {300, d.planCampaign},
+		{120, d.planEncounter}, {4, d.planWaves}, {200, d.planAccessories}, {400, d.planDiagnostics}, {400, d.planMetering}, {300, d.planPremium}, {300, d.planApp}, {300, d.planCampaign},
 		{100, d.planNearby}, {50, d.planPlace}, {100, d.planAuthorActions}, {200, d.planAdminActions}, {40, d.planUpload}, {1, d.planUploadSteps},
 		{150, d.planRoom}, {50, d.planRestriction}, {120, d.planJoinRequests}, {80, d.planLiveLocation}, {1, d.planLiveMoves},
 		{80, d.planTribe}, {50, d.planPosts}, {40, d.planComments}, {100, d.planTribeAdmin}, {15, d.planCaseDecisions}, {150, d.planPushRegistration}, {300, d.planDiscovery},
-		{500, d.planObjection}, {500, d.planHold}, {600, d.planPurchase},
+		{500, d.planObjection}, {500, d.planHold}, {600, d.planPurchase}, {400, d.planBackendUsers},
 		{70, d.planPublicChat}, {25, d.planMeetup}, {4, d.planRSVPs},
 		{300, d.planServiceMessage}, {50, d.planQuestion}, {300, d.planAppeal}, {1, d.planAnswer}, {60, d.planModelRead},
 		{200, d.planEncryptedGroup}, {200, d.planMailbox}, {300, d.planChannel},
 		{300, d.planSupportCase}, {600, d.planAgeCase}, {600, d.planSpam}, {60, d.planSpamDecision},
-		{500, d.planBotChat}, {600, d.planInlineQuery},
+		{500, d.planBotChat}, {600, d.planInlineQuery}, {120, d.planCall},
 	} {
 		if len(d.planned) == 0 && d.oneIn(scenario.once) {
 			scenario.plan()
@@ -463,7 +463,7 @@ func (d *driver) content() *pb.Content {
 	case 0:
 		return &pb.Content{}
 	case 1, 2:
-		return &pb.Content{Type: &pb.Content_Custom{Custom: &pb.Custom{Type: "dice", Data: text}}}
+		return &pb.Content{Type: &pb.Content_Custom{Custom: &pb.Custom{Type: "dice", Data: text, Quiet: d.nonce%4 == 0}}}
 	case 3, 4, 5:
 		part := &pb.TextEntity{Type: "mention", Length: 1, Value: d.pick(userIDs...)}
 		if d.oneIn(8) {

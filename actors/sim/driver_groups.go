@@ -104,6 +104,11 @@ func (d *driver) planChannel() {
 	d.planOwn(who, &pb.SetChannelTopicRequest{ConversationId: create.To.ID, Topic: pb.ChannelTopic_NEWS})
 	d.planOwn(who, &pb.GetChannelTopicRequest{ConversationId: create.To.ID})
 	d.planOwn(who, &pb.InviteAllRequest{ConversationId: create.To.ID, Via: via})
+	if d.w.check.oracleOff { // The oracle does not model server keys.
+		key := entity.KeyCaller(who.Tenant, "shop", "")
+		d.planOwn(key, &pb.AddGroupMembersRequest{ConversationId: create.To.ID, UserIds: []string{d.pick(userIDs...)}})
+		d.planOwn(key, &pb.JoinedGroupsRequest{UserId: owner})
+	}
 }
 
 // planAdminActions plans admin calls that change a channel or invite all members of another conversation.

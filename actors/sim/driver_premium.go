@@ -25,3 +25,15 @@ func (d *driver) planCampaign() {
 	d.planOwn(server, &pb.AddCampaignCountsRequest{Entries: []*pb.AddCampaignCountsRequest_Entry{{Id: 1, Counts: &pb.CampaignCounts{Views: 1}}}})
 	d.planOwn(who, &pb.HideSponsoredRequest{Message: &pb.SponsoredMessage{CampaignId: 1, EndsAt: until}})
 }
+
+// planApp plans a developer with a subscribed app, which is sometimes removed.
+func (d *driver) planApp() {
+	who, number := d.signInCaller(d.pick(userIDs...)), uint32(entity.FirstStoredTenant)
+	d.planOwn(who, &pb.ConnectDeviceRequest{IssuedAt: d.w.core.Now().Unix()})
+	d.planOwn(who, &pb.SetDeveloperRequest{Developer: &pb.Developer{Name: "Dev", Email: "dev@example.org", Phone: "+442079460123"}})
+	d.planOwn(who, &pb.AddDeveloperAppRequest{App: &pb.DeveloperApp{Number: number, Name: "shop", Tenant: "shop-1"}})
+	d.planOwn(who, &pb.StoreAppBillingRequest{User: who.Number, Number: number, Billing: &pb.PremiumBilling{CustomerId: "cus_3"}})
+	if d.pick("keep", "remove") == "remove" {
+		d.planOwn(who, &pb.RemoveDeveloperAppRequest{User: who.Number, Number: number})
+	}
+}

@@ -89,8 +89,9 @@ func (p *printer) tellOutcome(out entity.Outcome) {
 	p.indent = ""
 }
 
+// tell prints a tell. Scripts omit directory updates, which follow the creation of every user and group.
 func (p *printer) tell(t *entity.Tell) {
-	if p.brief {
+	if _, isUpdate := t.Call.Req.(*pb.UpdateBucketRequest); p.brief || isUpdate && p.users != nil {
 		return
 	}
 	p.line("tell %s %s%s", p.ref(t.Call.To), t.Call.Method.Name, p.fields(t.Call.Req))

@@ -49,6 +49,7 @@ type conversationModel struct {
 	oracle        *oracle
 	ref           entity.Ref
 	group         bool
+	call          *pb.CallState            // the latest state of the latest call, or nil
 	historyHidden bool                     // new members do not see earlier messages
 	members       map[string][]interval    // by user id
 	messages      map[uint64]*messageModel // messages, by seq
@@ -328,7 +329,9 @@ func (o *oracle) observeCall(c *entity.Call, reply proto.Message) func() {
 	case *pb.UnpinRequest:
 		return func() { o.conversation(c.To).unpin(req.Seq) }
 	case *pb.RemoveRequest:
-		return func() { o.conversation(c.To).banned[req.UserId] = len(o.conversation(c.To).members[req.UserId]) > 0 }
+		return func() {
+			o.conversation(c.To).banned[req.UserId] = !req.NoBan && len(o.conversation(c.To).members[req.UserId]) > 0
+		}
 	case *pb.UnbanRequest:
 		return func() { delete(o.conversation(c.To).banned, req.UserId) }
 	case *pb.InviteRequest:

@@ -52,6 +52,25 @@ func (d *driver) planFriendship() {
 	decide(who, "Privacy.Block")
 }
 
+// planBackendUsers plans a server key's changes to two users, and races a block against their friendship.
+func (d *driver) planBackendUsers() {
+	pair := d.shuffledUsers()[:2]
+	t := d.signInCaller(pair[0]).Tenant
+	for _, id := range pair {
+		d.planOwn(entity.UserCaller(t, id, d.pick(devices...)), &pb.ConnectDeviceRequest{IssuedAt: d.w.core.Now().Unix()})
+	}
+	d.pause()
+	key := entity.KeyCaller(t, "shop", "")
+	d.planOwn(key, &pb.SetUserMetadataRequest{UserId: pair[0], Attributes: []*pb.UserAttribute{{Key: "city", Value: "Oslo"}}})
+	d.planOwn(key, &pb.AddFriendRequest{UserId: pair[0], FriendUserId: pair[1]})
+	d.planOwn(key, &pb.CheckFriendRequest{UserId: pair[0], FriendUserId: pair[1]})
+	if d.oneIn(2) {
+		d.planFor(t, pair[1], "Privacy.Block", &pb.BlockRequest{UserId: pair[0]})
+	} else {
+		d.planOwn(entity.KeyCaller(t, "shop", pair[0]), &pb.ActAsUserRequest{Method: "Users.Token", TokenSeconds: 25 * 3600})
+	}
+}
+
 // planContactImport plans a scenario in which two users import every phone number, and one of them may
 // then delete the imported contacts. Random calls rarely give the required consent first.
 func (d *driver) planContactImport() {

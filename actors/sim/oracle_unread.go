@@ -17,7 +17,7 @@ import (
 // unread counts the unread messages of a current member, and those that mention them.
 func (t *conversationModel) unread(user string) (unread, mentions uint32) {
 	for seq, s := range t.messages {
-		if seq <= max(t.read[user], t.clears[user].through) || s.content == nil || s.content.GetEncrypted().GetQuiet() || !t.inReadableRange(user, seq) || t.deleted[user][seq] || t.audienceKind(seq) > pb.Readers_MEMBERS {
+		if seq <= max(t.read[user], t.clears[user].through) || s.content == nil || s.content.GetEncrypted().GetQuiet() || s.content.GetCustom().GetQuiet() || wasAnsweredOrDeclined(s.content) || !t.inReadableRange(user, seq) || t.deleted[user][seq] || t.audienceKind(seq) > pb.Readers_MEMBERS {
 			continue
 		}
 		unread++
@@ -130,8 +130,8 @@ func (t *conversationModel) newest(user string) (last uint64) {
 	if t.hasPosts() && !t.isMember(user) {
 		return 0 // A former follower must fetch each post like any non-member (decision 291).
 	}
-	for seq := range t.messages {
-		if t.mayRead(user, seq) && !t.needsStub(seq) {
+	for seq, s := range t.messages {
+		if t.mayRead(user, seq) && !t.needsStub(seq) && !s.content.GetCustom().GetQuiet() {
 			last = max(last, seq)
 		}
 	}

@@ -48,7 +48,7 @@ import (
 // A call accepts these arguments:
 //
 //	req=ID         sets the request ID
-//	as=NAME        saves the reply's conversation_id, case_id, token, ref, pack_id or query_id as $NAME,
+//	as=NAME        saves the reply's conversation_id, call_id, case_id, token, ref, pack_id or query_id as $NAME,
 //	               or the ID of the first of its cases or sanctions
 //	hold           delays this call's tells until the next call without hold
 //	unknown=FIELD  adds an unknown field to the message in FIELD
@@ -524,11 +524,25 @@ func (s *Server) step(method string, ref entity.Ref, step func(*entity.Memory) e
 			return out, err
 		}
 		s.print.asks(out.Asks)
-		if refused := s.answer(s.storeOf(ref.Shard()), out.Asks); refused.Err != nil {
+		if q := out.Asks[0]; q.Reservation != nil {
+			if err := s.reserve(q); err != nil {
+				return out, err
+			}
+		} else if refused := s.answer(s.storeOf(ref.Shard()), out.Asks); refused.Err != nil {
 			return refused, nil
 		}
 		s.answers.Add(out.Asks)
 	}
+}
+
+// reserve runs a reservation while the Step that made it waits.
+func (s *Server) reserve(q *entity.PendingAsk) error {
+	answers, method, path := s.answers, s.network.method, s.network.path
+	out, err := s.step(q.Method.Name, q.To, func(m *entity.Memory) entity.Outcome { return m.Step(s.reg, q.Reservation, s.env()) })
+	s.answers, s.network.method, s.network.path = answers, method, path
+	s.tells = append(s.tells, out.Tells...)
+	q.Answer(out.Reply, out.Err)
+	return err
 }
 
 // answer resolves a Step's asks. An external ask fails unless the script has defined its reply.

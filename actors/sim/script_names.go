@@ -22,8 +22,11 @@ func (s *Server) bindName(d *datadriven.TestData, reply proto.Message) {
 	if begun, is := reply.(*pb.BeginPaymentResponse); is {
 		reply = begun.Order
 	}
+	if joined, is := reply.(*pb.JoinCallResponse); is {
+		reply = joined.Call
+	}
 	name, m := "$"+arg.Vals[0], reply.ProtoReflect()
-	for _, field := range []protoreflect.Name{"conversation_id", "case_id", "cases", "sanctions", "token", "order_id", "pack_id", "query_id", "ref"} {
+	for _, field := range []protoreflect.Name{"conversation_id", "call_id", "case_id", "cases", "sanctions", "token", "order_id", "pack_id", "query_id", "ref"} {
 		switch fd := m.Descriptor().Fields().ByName(field); {
 		case fd == nil || !m.Has(fd):
 		case fd.IsList():

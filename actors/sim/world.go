@@ -71,7 +71,7 @@ func tenants() map[string]*policy.Policy {
 		for key, value := range map[string]any{
 			"create_users": true, "erased_user_id_ttl": 24 * time.Hour, "idle_account_ttl": policy.Unlimited,
 			"auto_delete_step": time.Second, "task_retry_window": 30 * 24 * time.Hour, "upload_ttl": unusedFileTTL, "view_once_ttl": unusedFileTTL,
-			"tribe_grace_period": 24 * time.Hour, "translates": true, "premium": true, "sponsored_messages": true,
+			"tribe_grace_period": 24 * time.Hour, "translates": true, "premium": true, "developer_portal": true, "sponsored_messages": true,
 			// There are only four users, so the limits are small.
 			"large_above": 3, "small_below": 2, "max_invites": 2, "max_admins": 3, "subscribers_shown": 2,
 		} {
@@ -81,8 +81,10 @@ func tenants() map[string]*policy.Policy {
 		p.Assistants = []*pb.AssistantItem{Assistant("ask")}
 		all[name] = &p
 	}
+	policy.KeyOf("backend_reads_messages").Set(all["east"], true)
 	policy.KeyOf("encounters").Set(all["east"], true)
 	policy.KeyOf("spam_auto_limit").Set(all["east"], true)
+	policy.KeyOf("tenant_groups").Set(all["west"], 1000) // Exercises reservations, and is never reached.
 	policy.KeyOf("checked").Set(all["west"], true)
 	policy.KeyOf("scanned").Set(all["west"], true)
 	policy.KeyOf("account_delete_delay").Set(all["west"], 10*time.Minute)

@@ -35,14 +35,26 @@ type Tenant struct {
 	Host      string // the tenant's own host name in lower case, or "" if it uses the server's
 	Settings  any    // the remaining settings; only package server knows the type
 
+	Org, App, ClientID string // identify a stored tenant in the REST API; empty for a configured tenant
+
 	label         string
 	version       uint64
 	policyChanges uint64
 	slots         *sync.Map // from *Slot[T] to *cell[T]; shared by all versions
+	meter         *Meter    // shared by all versions
 }
+
+// Meter returns the tenant's usage counters on this node.
+func (t *Tenant) Meter() *Meter { return t.meter }
 
 // Label returns the value of the "tenant" label in metrics: the name or OtherLabel.
 func (t *Tenant) Label() string { return t.label }
+
+// CanBeDefault reports whether t can serve requests that name no tenant. Stored tenants and the developer
+// portal's tenant cannot, so adding them does not break existing clients.
+func (t *Tenant) CanBeDefault() bool {
+	return !t.Stored && (t.Policy == nil || !entity.DeveloperPortal.Of(t.Policy))
+}
 
 // PolicyChanges returns how often Policy has been replaced since the tenant was added to the Registry.
 func (t *Tenant) PolicyChanges() uint64 { return t.policyChanges }
@@ -59,8 +71,11 @@ type snapshot struct {
 	version  uint64
 	byNumber map[entity.Tenant]*Tenant
 	byName   map[string]*Tenant
+	byAppKey map[appKey]*Tenant
 	all      []*Tenant // in the order of compare
 }
+
+type appKey struct{ org, app string }
 
 // compare orders configured tenants before stored tenants, and then by name.
 func compare(a, b *Tenant) int {
@@ -73,7 +88,7 @@ func compare(a, b *Tenant) int {
 	return -1
 }
 
-var empty = &snapshot{byNumber: map[entity.Tenant]*Tenant{}, byName: map[string]*Tenant{}}
+var empty = &snapshot{byNumber: map[entity.Tenant]*Tenant{}, byName: map[string]*Tenant{}, byAppKey: map[appKey]*Tenant{}}
 
 func (r *Registry) load() *snapshot {
 	if s := r.current.Load(); s != nil {
@@ -85,17 +100,27 @@ func (r *Registry) load() *snapshot {
 // Get returns the tenant with a number, or nil.
 func (r *Registry) Get(number entity.Tenant) *Tenant { return r.load().byNumber[number] }
 
-// Named returns the tenant with a name, or nil. An empty name selects the only configured tenant, no
-// matter how many stored tenants there are.
+// Named returns the tenant with a name, or nil. An empty name selects the only tenant that
+// CanBeDefault.
 func (r *Registry) Named(name string) *Tenant {
 	if name != "" {
 		return r.load().byName[name]
 	}
-	if configured := r.Configured(); len(configured) == 1 {
-		return configured[0]
+	var only *Tenant
+	for _, t := range r.Configured() {
+		if !t.CanBeDefault() {
+			continue
+		}
+		if only != nil {
+			return nil
+		}
+		only = t
 	}
-	return nil
+	return only
 }
+
+// WithAppKey returns the stored tenant with the app key org#app, or nil.
+func (r *Registry) WithAppKey(org, app string) *Tenant { return r.load().byAppKey[appKey{org, app}] }
 
 // Policy returns a tenant's policy, or nil if there is no such tenant.
 func (r *Registry) Policy(number entity.Tenant) *policy.Policy {
@@ -126,7 +151,7 @@ func (r *Registry) Update(changed []*Tenant, removed []entity.Tenant) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	old := r.load()
-	s := &snapshot{version: old.version + 1, byNumber: maps.Clone(old.byNumber), byName: maps.Clone(old.byName), all: slices.Clone(old.all)}
+	s := &snapshot{version: old.version + 1, byNumber: maps.Clone(old.byNumber), byName: maps.Clone(old.byName), byAppKey: maps.Clone(old.byAppKey), all: slices.Clone(old.all)}
 	for _, number := range removed {
 		s.remove(number)
 	}
@@ -134,6 +159,9 @@ func (r *Registry) Update(changed []*Tenant, removed []entity.Tenant) {
 		r.inherit(t, s.remove(t.Number))
 		at, _ := slices.BinarySearchFunc(s.all, t, compare)
 		t.version, s.byNumber[t.Number], s.byName[t.Name], s.all = s.version, t, t, slices.Insert(s.all, at, t)
+		if t.Org != "" {
+			s.byAppKey[appKey{t.Org, t.App}] = t
+		}
 	}
 	r.current.Store(s)
 }
@@ -146,6 +174,7 @@ func (s *snapshot) remove(number entity.Tenant) *Tenant {
 		s.all = slices.Delete(s.all, at, at+1)
 		delete(s.byNumber, number)
 		delete(s.byName, t.Name)
+		delete(s.byAppKey, appKey{t.Org, t.App})
 	}
 	return t
 }
@@ -153,13 +182,13 @@ func (s *snapshot) remove(number entity.Tenant) *Tenant {
 // inherit gives t the state of its previous version, which is nil for a new tenant. r.mu must be held.
 func (r *Registry) inherit(t, old *Tenant) {
 	if old != nil {
-		t.label, t.slots, t.policyChanges = old.label, old.slots, old.policyChanges
+		t.label, t.slots, t.meter, t.policyChanges = old.label, old.slots, old.meter, old.policyChanges
 		if t.Policy != old.Policy {
 			t.policyChanges++
 		}
 		return
 	}
-	t.label, t.slots, t.policyChanges = OtherLabel, new(sync.Map), 0
+	t.label, t.slots, t.meter, t.policyChanges = OtherLabel, new(sync.Map), new(Meter), 0
 	if !t.Stored && r.labels < MaxLabels {
 		t.label = t.Name
 		r.labels++

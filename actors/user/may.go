@@ -151,7 +151,7 @@ func blocked(v entity.Viewer, other entity.Caller) *pb.BlockedPerson {
 }
 
 // AudienceOf returns the user's effective audience for act. For users under 16 it is never wider than
-// CONTACTS. For older minors, that cap applies only to defaults.
+// CONTACTS, or NOBODY for CALL_DIRECTLY. For older minors, that cap applies only to defaults.
 func AudienceOf(v entity.Viewer, act pb.PrivacyAction) pb.Audience {
 	audience, _ := audienceOf(v, act, ruleFor(v, act))
 	return audience
@@ -165,8 +165,12 @@ func audienceOf(v entity.Viewer, act pb.PrivacyAction, rule *pb.PrivacyRule) (pb
 	if !chosen {
 		audience = defaultAudience(v, act)
 	}
-	if audience < pb.Audience_CONTACTS && IsMinor(v) && (!chosen || IsUnder16(v)) {
-		return pb.Audience_CONTACTS, pb.Reason_MINOR
+	widestForMinor := pb.Audience_CONTACTS
+	if act == pb.PrivacyAction_CALL_DIRECTLY {
+		widestForMinor = pb.Audience_NOBODY
+	}
+	if audience < widestForMinor && IsMinor(v) && (!chosen || IsUnder16(v)) {
+		return widestForMinor, pb.Reason_MINOR
 	}
 	return audience, pb.Reason_RULE
 }
@@ -199,7 +203,7 @@ func defaultAudience(v entity.Viewer, act pb.PrivacyAction) pb.Audience {
 		if account, exists := Accounts.Get(v); !messageRequests.Of(v) && (!exists || account.MessagesOpenByDefault) {
 			return pb.Audience_EVERYBODY
 		}
-	case pb.PrivacyAction_SEE_GENDER, pb.PrivacyAction_SEE_NUMBER:
+	case pb.PrivacyAction_SEE_GENDER, pb.PrivacyAction_SEE_NUMBER, pb.PrivacyAction_CALL_DIRECTLY:
 		return pb.Audience_CONTACTS
 	case pb.PrivacyAction_FIND_BY_NUMBER:
 		if account, _ := Accounts.Get(v); foundByNumber.Of(v) && account.GetFoundByNumberByDefault() {

@@ -1,6 +1,7 @@
 package user
 
 import (
+	"fmt"
 	"time"
 
 	"kith/actors/entity"
@@ -11,6 +12,12 @@ import (
 // renewalGrace keeps a subscriber premium until the server learns of the renewal. It covers a lost webhook
 // and one failed daily check.
 const renewalGrace = 48 * time.Hour
+
+// BillingPollInterval is how long a lost webhook of the payment provider can go unnoticed.
+const BillingPollInterval = 24 * time.Hour
+
+// deletionShards is the number of deletion queues. A failing deletion delays only its own queue.
+const deletionShards = 256
 
 // PremiumEnabled is true if the tenant sells or grants premium.
 var PremiumEnabled = policy.NewBool("premium", false, policy.Setting[bool]{ServerSet: true, About: "reports whether the tenant offers premium."})
@@ -42,4 +49,16 @@ func Limit(v entity.Viewer, key policy.Int) int {
 		return key.PremiumOf(v)
 	}
 	return key.Of(v)
+}
+
+// DeleteAtProvider queues the deletion of the user's card and subscription. It returns false if the provider
+// has neither.
+func DeleteAtProvider(tx *entity.Tx, billing *pb.PremiumBilling) bool {
+	if billing.GetCheckoutId() == "" && billing.GetCustomerId() == "" {
+		return false
+	}
+	shard := entity.Name(tx.Self().Tenant, fmt.Sprint("premium deletions ", tx.Self().ID%deletionShards))
+	deletion := &pb.PremiumDeletion{CheckoutId: billing.CheckoutId, CustomerId: billing.CustomerId}
+	tx.Tell(shard, &pb.QueuePremiumDeletionRequest{Shard: shard.ID, Deletion: deletion})
+	return true
 }

@@ -15,22 +15,25 @@ type TenantsRequest struct {
 
 // Tenants is the response of POST /admin/tenants.
 type Tenants struct {
-	Tenants []Tenant `json:"tenants"`        // sorted by name
-	Next    string   `json:"next,omitempty"` // omitted on the last page
-	Total   int      `json:"total"`          // all tenants, regardless of the prefix
+	Tenants []Tenant `json:"tenants"`         // sorted by name
+	Next    string   `json:"next,omitempty"`  // omitted on the last page
+	Total   int      `json:"total"`           // all tenants, regardless of the prefix
+	Plans   []string `json:"plans,omitempty"` // the names of the configured plans
 }
 
-// A Tenant describes a tenant to the operator. A configured tenant has only the first four fields.
+// A Tenant describes a tenant to the operator. A configured tenant has only the first five fields.
 type Tenant struct {
 	Tenant  string `json:"tenant"`
 	Source  string `json:"source"` // "config" or "store"
 	State   string `json:"state"`  // "active", "suspended" or "deleted"
 	Profile string `json:"profile"`
+	Plan    string `json:"plan,omitempty"`
 
 	Org      string            `json:"org,omitempty"`
 	App      string            `json:"app,omitempty"`
 	AppKey   string            `json:"app_key,omitempty"` // "org#app"
 	ClientID string            `json:"client_id,omitempty"`
+	Owner    string            `json:"owner,omitempty"` // the user ID of the developer who created it in the portal
 	Created  time.Time         `json:"created,omitzero"`
 	DeleteAt time.Time         `json:"delete_at,omitzero"` // when a suspended tenant will be deleted
 	Settings map[string]string `json:"settings,omitempty"` // with secrets redacted
@@ -48,6 +51,11 @@ type CreateTenantRequest struct {
 	Org     string `json:"org"`     // defaults to Tenant
 	App     string `json:"app"`     // defaults to Tenant
 	Profile string `json:"profile"` // defaults to "standard"
+	Plan    string `json:"plan"`    // defaults to none
+
+	// Only the developer portal sets these.
+	Number uint32 `json:"-"`
+	Owner  string `json:"-"`
 }
 
 // A SetTenantRequest is the body of POST /admin/tenants/set. The response is a Tenant.

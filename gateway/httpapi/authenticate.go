@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"cmp"
 	"strings"
 	"sync"
 	"time"
@@ -91,6 +92,9 @@ const connectName = "Devices.Connect"
 // connect. If registration fails, the request fails.
 func (s *Server) withRegistration(next HandlerFunc) HandlerFunc {
 	return func(x *Exchange) *Problem {
+		if refused := auth.CheckPortal(s.policy(x.Caller.Tenant), x.Caller, cmp.Or(x.route.Rules, x.route.method.Name)); refused != nil {
+			return ProblemOf(refused)
+		}
 		signOuts := s.signOuts(x.Caller)
 		limited, p := s.register(x)
 		if p != nil {
@@ -158,7 +162,7 @@ func (s *Server) cacheRegistration(x *Exchange, p *Problem) {
 
 // AccessCheck returns a check for long responses, which fails with access_revoked once the caller's device
 // is signed out or their key is revoked. The check is safe for concurrent use until the response ends, and
-// its first error is permanent. It never fails on a route without Rules.
+// its first error is permanent. It never fails on a route without Rules or a server key.
 func (x *Exchange) AccessCheck() func() error {
 	s := x.server
 	var mu sync.Mutex // guards ended and signOuts
@@ -169,7 +173,7 @@ func (x *Exchange) AccessCheck() func() error {
 		defer mu.Unlock()
 		var p *Problem
 		switch now := s.signOuts(x.Caller); {
-		case ended != nil, x.route.method == nil:
+		case ended != nil, x.route.method == nil && x.allowed == nil:
 		case x.allowed != nil:
 			p = x.allowed()
 		case x.lease.KeyStatus.Revoked(): // The key was removed, or the tenant was suspended or deleted.

@@ -31,6 +31,9 @@ const slowBody = 100 * time.Millisecond
 // limit applies to it yet.
 func (s *Server) withBody(next HandlerFunc) HandlerFunc {
 	return func(x *Exchange) *Problem {
+		if x.StreamsBody {
+			return next(x)
+		}
 		b := bodies.Get().(*buffer)
 		defer func() {
 			if *b = (*b)[:0]; cap(*b) < minBacklogBytes { // Pooling larger buffers would hold memory outside the backlog limit.

@@ -28,6 +28,10 @@ type Exchange struct {
 	// RateLimit, if Route.Middleware sets it, replaces the caller's rate limit for this request. It returns
 	// zero if the request is allowed, or else the time to wait.
 	RateLimit func(r *ratelimit.Requests, p *policy.Policy, now time.Time) time.Duration
+	// Essential, if Route.Middleware sets it, exempts an export or a deletion from the tenant's request quota.
+	Essential bool
+	// StreamsBody, if Route.Middleware sets it, leaves the body unread despite Route.MaxBodyBytes.
+	StreamsBody bool
 
 	server  *Server
 	route   *route          // Server.notFound until set by withRoute

@@ -109,7 +109,7 @@ func NewInternal(deps InternalDeps) (*InternalServer, error) {
 		srv := settings(internalReadTimeout, internalIdleTimeout, internalWriteTimeout)
 		srv.Handler = func(ctx *fasthttp.RequestCtx) { i.serve(ctx, proven) }
 		srv.MaxRequestBodySize = internalBodyBytes
-		return newBaseServer(srv, limits{conns: most, perIP: most}, connMetrics)
+		return newBaseServer(srv, limits{conns: most}, connMetrics)
 	}
 	i.address, i.socket = newServer(InternalConns-operatorConns, false), newServer(operatorConns, true)
 	return i, nil

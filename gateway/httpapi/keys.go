@@ -1,8 +1,11 @@
 package httpapi
 
 import (
+	"fmt"
 	"slices"
 	"strings"
+
+	"google.golang.org/protobuf/proto"
 
 	"kith/actors/entity"
 	"kith/actors/pb"
@@ -14,32 +17,76 @@ import (
 // tenant.
 const UserHeader = "Kith-User"
 
-// authenticateKey authenticates a request with a server key.
-func (s *Server) authenticateKey(x *Exchange, tenant string, hash []byte, next HandlerFunc) *Problem {
-	t, key, p := s.serverKey(x, tenant, hash)
+// AuthenticateKey makes the tenant the caller, if it has a valid server key with this hash. It is for routes
+// that translate another API with CallWithKey.
+func (x *Exchange) AuthenticateKey(tenant string, hash []byte) *Problem {
+	t, key, p := x.server.serverKey(x, tenant, hash)
 	if p != nil {
 		return p
 	}
-	m, named := x.route.method, x.Ctx.Request.Header.PeekAll(UserHeader)
-	user, scope := "", m.AsTenant
-	if len(named) > 0 { // Reject an empty header, so that a client bug cannot act as the tenant.
-		if user, scope = string(named[0]), m.AsUser; len(named) > 1 || !entity.ValidUserID(user) || entity.IsAutomated(user) {
-			return ProblemOf(entity.ErrInvalidUserID.With(UserHeader))
-		}
+	x.Caller, x.scopes = entity.KeyCaller(t, key.Name, ""), key.Scopes
+	x.allowed = func() *Problem {
+		_, _, p := x.server.serverKey(x, tenant, hash)
+		return p
 	}
-	x.Caller = entity.KeyCaller(t, key.Name, user)
-	if err := m.CheckCaller(x.Caller); err != nil {
-		return ProblemOf(err)
+	return nil
+}
+
+// CallWithKey runs a public method with the request's server key, as user or, if user is empty, as the
+// tenant. The same scopes and requirements apply as under /v1/. It is safe for concurrent use.
+func (x *Exchange) CallWithKey(user string, req proto.Message) (proto.Message, *Problem) {
+	s, inner := x.server, *x
+	if inner.route = s.methodRoutes[string(proto.MessageName(req))]; inner.route == nil {
+		panic(fmt.Sprintf("%T is not the request of a public method", req))
 	}
-	if !slices.Contains(key.Scopes, scope) {
+	p := inner.authorizeKey(user)
+	if p == nil {
+		inner.Caller.Limited, p = s.recordImpersonation(&inner)
+	}
+	if p != nil {
+		return nil, p
+	}
+	return s.run(&inner, req, proto.Size(req))
+}
+
+// RequireScope returns a problem unless the request's server key has a scope.
+func (x *Exchange) RequireScope(scope pb.Op_Scope) *Problem {
+	if !slices.Contains(x.scopes, scope) {
 		return ProblemOf(errInsufficientScope.With(ScopeName(scope)))
 	}
-	x.scopes = key.Scopes
-	x.allowed = func() *Problem {
-		_, _, p := s.serverKey(x, tenant, hash)
+	return nil
+}
+
+// authenticateKey authenticates a request with a server key.
+func (s *Server) authenticateKey(x *Exchange, tenant string, hash []byte, next HandlerFunc) *Problem {
+	if p := x.AuthenticateKey(tenant, hash); p != nil {
+		return p
+	}
+	named := x.Ctx.Request.Header.PeekAll(UserHeader)
+	if len(named) > 1 || len(named) == 1 && len(named[0]) == 0 { // An empty header may be a client's bug, so it must not act as the tenant.
+		return ProblemOf(entity.ErrInvalidUserID.With(UserHeader))
+	}
+	if p := x.authorizeKey(x.Header(UserHeader)); p != nil {
 		return p
 	}
 	return next(x)
+}
+
+// authorizeKey makes user the caller, or the tenant if user is empty, and checks that the server key may
+// call the route's method.
+func (x *Exchange) authorizeKey(user string) *Problem {
+	m := x.route.method
+	scope := m.AsTenant
+	if user != "" {
+		if scope = m.AsUser; !entity.ValidUserID(user) || entity.IsAutomated(user) {
+			return ProblemOf(entity.ErrInvalidUserID.With(UserHeader))
+		}
+	}
+	x.Caller = entity.KeyCaller(x.Caller.Tenant, x.Caller.Key(), user)
+	if err := m.CheckCaller(x.Caller); err != nil {
+		return ProblemOf(err)
+	}
+	return x.RequireScope(scope)
 }
 
 // serverKey looks up a key and checks its IP allowlist. Keys are not cached, so revocation takes effect
@@ -47,7 +94,7 @@ func (s *Server) authenticateKey(x *Exchange, tenant string, hash []byte, next H
 func (s *Server) serverKey(x *Exchange, tenant string, hash []byte) (entity.Tenant, *pb.ServerKey, *Problem) {
 	unknown := ProblemOf(errServerKeyInvalid)
 	t, ok := s.tenant(tenant)
-	if !ok {
+	if !ok || len(hash) == 0 { // Without a hash, the query would return every key.
 		return 0, nil, unknown
 	}
 	from := x.ClientIP()

@@ -15,10 +15,8 @@ import (
 
 // limits contains a listener's connection limits.
 type limits struct {
-	conns int
-	perIP int // per IPv4 address or IPv6 /64 network
-
-	proxies ratelimit.Proxies // trusted proxies, which are exempt from perIP
+	conns   int
+	proxies ratelimit.Proxies // trusted proxies
 }
 
 const (
@@ -31,16 +29,14 @@ const (
 	drainBytes = 4 << 20
 )
 
-// listener enforces total and per-address connection limits. At a limit, it evicts a connection that is
-// idle or still sending its request. If there is none, it closes the new connection without a response,
-// because writing could block and would cost the server more than the attacker.
+// listener limits the number of connections. At the limit, it evicts a connection that is idle or still
+// sending its request, from the network that has the most of them. If there is none, it closes the new
+// connection without a response, because writing could block.
 //
-// fasthttp's own limits are not used, because it ignores IPv6 addresses and stops serving when file
-// descriptors run out.
+// fasthttp's own limit is not used, because it stops serving when file descriptors run out.
 type listener struct {
 	net.Listener
 	limits      limits
-	addresses   *ratelimit.Addresses
 	connMetrics connMetrics
 
 	mu        sync.Mutex // guards the fields below, conn.evictable and conn.longPoll
@@ -51,9 +47,7 @@ type listener struct {
 }
 
 func newListener(ln net.Listener, l limits, c connMetrics) *listener {
-	return &listener{
-		Listener: ln, limits: l, addresses: ratelimit.NewAddresses(l.perIP), connMetrics: c, conns: map[*conn]struct{}{},
-	}
+	return &listener{Listener: ln, limits: l, connMetrics: c, conns: map[*conn]struct{}{}}
 }
 
 // Accept returns the next connection that is within the limits.
@@ -98,19 +92,10 @@ func (l *listener) admit(raw net.Conn) *conn {
 	if len(l.conns)-l.longPolls >= l.limits.conns && !l.evict(l.evictable.Next()) {
 		return nil
 	}
-	if !l.take(c.prefix) {
-		return nil
-	}
 	l.conns[c] = struct{}{}
 	c.evictable = l.evictable.Add(c, c.prefix)
 	l.connMetrics.open.Inc()
 	return c
-}
-
-// take reserves a connection slot for an address, evicting one of the address's connections if necessary.
-// The caller holds mu.
-func (l *listener) take(prefix netip.Prefix) bool {
-	return l.addresses.Take(prefix) || l.evict(l.evictable.NextOf(prefix)) && l.addresses.Take(prefix)
 }
 
 // evict closes a connection to make room. It returns false if m is nil. The caller
@@ -145,8 +130,6 @@ func (l *listener) releaseLocked(c *conn) {
 	delete(l.conns, c)
 	if c.longPoll != nil {
 		l.releaseLongPoll(c)
-	} else {
-		l.addresses.Release(c.prefix)
 	}
 	l.connMetrics.open.Dec()
 	l.clearBacklog(c)
@@ -194,7 +177,7 @@ func (l *listener) closeAll() int {
 type conn struct {
 	net.Conn
 	listener  *listener
-	prefix    netip.Prefix            // key for limits.perIP; zero if the limit does not apply
+	prefix    netip.Prefix            // key in listener.evictable; zero for a trusted proxy
 	proxied   bool                    // the peer is a trusted proxy
 	inspector requestInspector        // inspects the current request
 	evictable *ratelimit.Entry[*conn] // in listener.evictable; nil while protected by MarkBusy

@@ -23,7 +23,6 @@ func (x *Exchange) BeginLongPoll(budget LongPollBudget) bool {
 	}
 	c.longPoll = budget
 	l.longPolls++
-	l.addresses.Release(c.prefix)
 	x.releaseClientSlot()
 	return true
 }
@@ -36,7 +35,7 @@ func (x *Exchange) EndLongPoll() {
 	l := c.listener
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if c.longPoll != nil && len(l.conns)-l.longPolls < l.limits.conns && l.addresses.Take(c.prefix) {
+	if c.longPoll != nil && len(l.conns)-l.longPolls < l.limits.conns {
 		l.releaseLongPoll(c)
 	} else {
 		x.Ctx.SetConnectionClose()

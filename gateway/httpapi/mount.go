@@ -32,6 +32,8 @@ type Route struct {
 	// If several routes match, the first segment in which they differ decides. A literal wins, then the
 	// longer text before the wildcard, then {name}.
 	Path string
+	// Matches, if set, restricts a pattern to the paths for which it returns true.
+	Matches func(path string) bool
 	// Name labels the route in metrics and logs, which never contain the path. Routes may share a name.
 	Name string
 	// Methods lists the allowed HTTP methods. The default is GET and HEAD. The server answers OPTIONS.
@@ -148,7 +150,7 @@ func (t *routeTable) find(path string) *route {
 		return r
 	}
 	for _, r := range t.patterns {
-		if _, ok := r.pattern.match(path, ""); ok {
+		if _, ok := r.pattern.match(path, ""); ok && (r.Matches == nil || r.Matches(path)) {
 			return r
 		}
 	}

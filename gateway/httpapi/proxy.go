@@ -7,16 +7,12 @@ import (
 	"kith/gateway/ratelimit"
 )
 
-// withClientLimit limits the concurrent requests per client IP address behind a trusted proxy. Connection
-// limits cannot do this, because clients share the proxy's connections.
+// withClientLimit limits the concurrent requests per client IP address. Unlike a limit on connections, it
+// also works behind a proxy, and gives the client an error response.
 func (s *Server) withClientLimit(next HandlerFunc) HandlerFunc {
 	return func(x *Exchange) *Problem {
-		c := x.Ctx.Conn().(*conn)
-		if !c.proxied {
-			return next(x)
-		}
 		x.clientSlot = ratelimit.AddressOf(x.ClientIP())
-		if !c.listener.addresses.Take(x.clientSlot) {
+		if !s.clients.Take(x.clientSlot) {
 			p := ProblemOf(errTooManyConcurrentRequests.With(s.cfg.MaxConnsPerIP))
 			p.Limit = s.cfg.MaxConnsPerIP
 			return p
@@ -28,7 +24,7 @@ func (s *Server) withClientLimit(next HandlerFunc) HandlerFunc {
 
 // releaseClientSlot stops counting the request in withClientLimit. It is idempotent.
 func (x *Exchange) releaseClientSlot() {
-	x.Ctx.Conn().(*conn).listener.addresses.Release(x.clientSlot)
+	x.server.clients.Release(x.clientSlot)
 	x.clientSlot = netip.Prefix{}
 }
 

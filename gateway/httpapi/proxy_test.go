@@ -82,8 +82,8 @@ func TestProxy_UntrustedIsIgnored(t *testing.T) {
 		fx.passOn(t, fmt.Sprint("203.0.113.", i))
 		done = append(done, <-asked)
 	}
-	if got := status(fx.passOn(t, "203.0.113.9")); got != 0 {
-		t.Errorf("the third connection is answered with %d, want no answer: its address for the client is not trusted", got)
+	if got := status(fx.passOn(t, "203.0.113.9")); got != http.StatusTooManyRequests {
+		t.Errorf("status = %d, want 429, because the forwarded address is not trusted", got)
 	}
 	for _, answer := range done {
 		answer(entity.Result{Reply: &pb.SendResponse{Seq: 1}})

@@ -9,7 +9,7 @@ import (
 	"kith/gateway/ratelimit"
 )
 
-// withRateLimit applies the tenant's per-user rate limit, which HTTP and WebSocket requests share.
+// withRateLimit applies the tenant's rate limits, which HTTP and WebSocket requests share.
 func (s *Server) withRateLimit(next HandlerFunc) HandlerFunc {
 	return func(x *Exchange) *Problem {
 		if x.Caller == (entity.Caller{}) {
@@ -21,6 +21,9 @@ func (s *Server) withRateLimit(next HandlerFunc) HandlerFunc {
 		}
 		wait := s.take(x, p)
 		if wait == 0 {
+			if refusal := s.takeTenant(x); refusal != nil {
+				return refusal
+			}
 			return next(x)
 		}
 		most := ratelimit.PerMinute(ratelimit.UserOf(x.Caller), p)
@@ -40,7 +43,7 @@ func (s *Server) take(x *Exchange, p *policy.Policy) time.Duration {
 	if x.route.method == nil {
 		return s.requests.Take(ratelimit.UserOf(x.Caller), p, s.now())
 	}
-	if x.lease.Issued < s.registrations.Get(x.device()).refusedBefore {
+	if s.wasRefused(x) {
 		return s.requests.Take(ratelimit.RefusedOf(x.Caller), p, s.now())
 	}
 	wait := s.requests.Take(ratelimit.UserOf(x.Caller).ForMethod(x.route.method), p, s.now())
@@ -48,4 +51,25 @@ func (s *Server) take(x *Exchange, p *policy.Policy) time.Duration {
 		return s.requests.Take(ratelimit.DeviceOf(x.Caller), p, s.now())
 	}
 	return wait
+}
+
+// takeTenant charges a request to its tenant's quota. File links and rejected tokens are free, because
+// outsiders could use them to exhaust it.
+func (s *Server) takeTenant(x *Exchange) *Problem {
+	m := x.route.method
+	if x.RateLimit != nil || x.Caller.Key() == "" && (m == nil || s.wasRefused(x)) {
+		return nil
+	}
+	wait := s.requests.TakeTenant(x.Caller.Tenant, x.Essential || m != nil && m.IsEssential(), s.now())
+	if wait == 0 {
+		return nil
+	}
+	refusal := ProblemOf(ratelimit.ErrTenantRateLimited)
+	refusal.RetryAfter = wait
+	return refusal
+}
+
+// wasRefused reports whether the request's token was rejected when it was last used.
+func (s *Server) wasRefused(x *Exchange) bool {
+	return x.lease.Issued < s.registrations.Get(x.device()).refusedBefore
 }

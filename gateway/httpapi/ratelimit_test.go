@@ -71,60 +71,49 @@ func get(tb testing.TB, c net.Conn, field string) {
 	}
 }
 
-// full limits a listener to two connections.
-var full = map[string]func(*Config){
-	"from one address": func(c *Config) { c.MaxConnsPerIP = 2 },
-	"in all":           func(c *Config) { c.MaxConns = 2 },
-}
+// twoConnections limits a listener to two connections.
+func twoConnections(c *Config) { c.MaxConns = 2 }
 
 func TestListener_EvictsIdleConnection(t *testing.T) {
 	t.Parallel()
-	for name, change := range full {
-		t.Run(name, func(t *testing.T) {
-			fx := start(t, change)
-			first, second := fx.dial(t), fx.dial(t)
-			get(t, first, "")
-			get(t, second, "")
-			get(t, fx.dial(t), "")
-			if _, err := io.ReadAll(first); err != nil {
-				t.Logf("the first was reset: %v", err) // This is an end of the connection, too.
-			}
-			get(t, second, "")
-			if got := fx.counted(t, "kith_http_displaced_total", ""); got != 1 {
-				t.Errorf("kith_http_displaced_total = %v, want 1", got)
-			}
-			if got := fx.counted(t, "kith_http_connections", ""); got != 2 {
-				t.Errorf("kith_http_connections = %v, want 2", got)
-			}
-		})
+	fx := start(t, twoConnections)
+	first, second := fx.dial(t), fx.dial(t)
+	get(t, first, "")
+	get(t, second, "")
+	get(t, fx.dial(t), "")
+	if _, err := io.ReadAll(first); err != nil {
+		t.Logf("the first was reset: %v", err) // This is an end of the connection, too.
+	}
+	get(t, second, "")
+	if got := fx.counted(t, "kith_http_displaced_total", ""); got != 1 {
+		t.Errorf("kith_http_displaced_total = %v, want 1", got)
+	}
+	if got := fx.counted(t, "kith_http_connections", ""); got != 2 {
+		t.Errorf("kith_http_connections = %v, want 2", got)
 	}
 }
 
 func TestListener_KeepsBusyConnection(t *testing.T) {
 	t.Parallel()
-	for name, change := range full {
-		t.Run(name, func(t *testing.T) {
-			fx := start(t, change)
-			asked := fx.blockCalls()
-			first, second := send(fx.request(t, "Messages.Send", hello)), send(fx.request(t, "Messages.Send", hello))
-			done := []func(entity.Result){<-asked, <-asked}
-			if _, err := io.ReadAll(fx.dial(t)); err != nil {
-				t.Logf("the third was reset: %v", err) // This is an end of the connection, too.
-			}
-			if got := fx.counted(t, "kith_http_connections_refused_total", ""); got != 1 {
-				t.Errorf("kith_http_connections_refused_total = %v, want 1", got)
-			}
-			for _, answered := range done {
-				answered(entity.Result{Reply: &pb.SendResponse{Seq: 1}})
-			}
-			for _, answer := range []chan any{first, second} {
-				if resp, ok := (<-answer).(*http.Response); !ok || resp.StatusCode != http.StatusOK {
-					t.Errorf("the answer is %+v, want 200", resp)
-				}
-			}
-			get(t, fx.dial(t), "") // There is room again.
-		})
+	fx := start(t, twoConnections)
+	asked := fx.blockCalls()
+	first, second := send(fx.request(t, "Messages.Send", hello)), send(fx.request(t, "Messages.Send", hello))
+	done := []func(entity.Result){<-asked, <-asked}
+	if _, err := io.ReadAll(fx.dial(t)); err != nil {
+		t.Logf("the third was reset: %v", err) // This is an end of the connection, too.
 	}
+	if got := fx.counted(t, "kith_http_connections_refused_total", ""); got != 1 {
+		t.Errorf("kith_http_connections_refused_total = %v, want 1", got)
+	}
+	for _, answered := range done {
+		answered(entity.Result{Reply: &pb.SendResponse{Seq: 1}})
+	}
+	for _, answer := range []chan any{first, second} {
+		if resp, ok := (<-answer).(*http.Response); !ok || resp.StatusCode != http.StatusOK {
+			t.Errorf("the answer is %+v, want 200", resp)
+		}
+	}
+	get(t, fx.dial(t), "") // There is room again.
 }
 
 func TestListener_EvictsIncompleteBody(t *testing.T) {

@@ -20,6 +20,7 @@ const methodPath = "/v1/"
 // addMethods adds a route for each method that clients may call, and for the list of methods.
 func (s *Server) addMethods() error {
 	var routes []*route
+	s.methodRoutes = map[string]*route{}
 	for _, m := range s.registry.PublicMethods() {
 		r := s.newRoute(Route{
 			Path: methodPath + m.Name, Name: m.Name, Methods: []string{fasthttp.MethodPost}, MaxBodyBytes: wire.MaxMessageBytes, Serve: s.serveCall,
@@ -31,6 +32,7 @@ func (s *Server) addMethods() error {
 			r.requestID = m.New().ProtoReflect().Descriptor().Fields().ByName("request_id")
 		}
 		routes = append(routes, r)
+		s.methodRoutes[string(m.New().ProtoReflect().Descriptor().FullName())] = r
 	}
 	return errors.Join(s.addRoutes(routes), s.Mount(
 		constantPage(methodPath, "methods", "application/json", func() []byte { return listPage(Describe(s.registry.PublicMethods())) }),
@@ -41,9 +43,9 @@ func (s *Server) addMethods() error {
 }
 
 // addHome serves the files of page, or a one-line introduction if page is nil.
-func (s *Server) addHome(page fs.FS, tiles MapConfig) error {
+func (s *Server) addHome(page fs.FS, tiles MapConfig, connect []string) error {
 	if page != nil {
-		return s.addStaticFiles(page, tiles)
+		return s.addStaticFiles(page, tiles, connect...)
 	}
 	return s.Mount(constantPage("/", "index", "text/plain; charset=utf-8", func() []byte {
 		return []byte("This is Kith. POST " + methodPath + "<Service>.<Method> calls a method; GET " + methodPath + " lists them.\n")

@@ -36,20 +36,23 @@ type Deps struct {
 	Log       *slog.Logger
 	Page      fs.FS // web client files; nil disables the web client
 	Map       MapConfig
+	Connect   []string // other origins that the web client may connect to
 }
 
 // Server serves the public HTTP API.
 type Server struct {
-	cfg       Config
-	registry  *entity.Registry
-	submitter invoke.Submitter
-	handlers  map[string]Handler
-	tenant    func(name string) (entity.Tenant, bool)
-	tokens    Verifier
-	policy    func(entity.Tenant) *policy.Policy
-	requests  *ratelimit.Requests
-	now       func() time.Time
-	log       *slog.Logger
+	cfg          Config
+	registry     *entity.Registry
+	submitter    invoke.Submitter
+	handlers     map[string]Handler
+	methodRoutes map[string]*route // the public methods, by the full name of their request
+	tenant       func(name string) (entity.Tenant, bool)
+	tokens       Verifier
+	policy       func(entity.Tenant) *policy.Policy
+	requests     *ratelimit.Requests
+	clients      *ratelimit.Addresses // counts the requests in progress
+	now          func() time.Time
+	log          *slog.Logger
 
 	connect       *entity.Method // Devices.Connect
 	registrations *ratelimit.Cache[device, registration]
@@ -84,12 +87,13 @@ func New(cfg Config, deps Deps) (*Server, error) {
 	s.metrics = m
 	s.notFound = s.newRoute(Route{Name: "none"}, nil)
 	s.routes.Store(&routeTable{literal: map[string]*route{}})
-	if err := errors.Join(s.addMethods(), s.addHome(deps.Page, deps.Map)); err != nil {
+	if err := errors.Join(s.addMethods(), s.addHome(deps.Page, deps.Map, deps.Connect)); err != nil {
 		return nil, err
 	}
 	s.ctx, s.cancel = context.WithCancelCause(context.Background())
 	s.chain = s.withMetrics(s.withProblems(s.WithRecovery(s.withHeaders(s.withFramingCheck(s.withUpgrade(s.withRoute(s.withClientLimit(s.withCORS(s.dispatch)))))))))
-	s.base = newBaseServer(s.settings(), limits{s.cfg.MaxConns, s.cfg.MaxConnsPerIP, s.cfg.Proxies}, m.connMetrics)
+	s.clients = ratelimit.NewAddresses(s.cfg.MaxConnsPerIP)
+	s.base = newBaseServer(s.settings(), limits{s.cfg.MaxConns, s.cfg.Proxies}, m.connMetrics)
 	return s, nil
 }
 

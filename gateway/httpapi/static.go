@@ -45,7 +45,7 @@ const workerPolicy = "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; 
 var pageHeaders = [][2]string{
 	{"Cross-Origin-Opener-Policy", "same-origin"}, // Prevents the opener from controlling this window.
 	{"Referrer-Policy", "no-referrer"},
-	{"Permissions-Policy", "camera=(), display-capture=(), geolocation=(self), microphone=(self), payment=(), usb=()"},
+	{"Permissions-Policy", "camera=(self), display-capture=(self), geolocation=(self), microphone=(self), payment=(), usb=()"},
 	{"Vary", "Accept-Encoding"},
 }
 
@@ -59,7 +59,9 @@ var pageTypes = map[string]string{
 	".js":          "text/javascript; charset=utf-8",
 	".json":        "application/json",
 	".md":          "text/markdown; charset=utf-8",
+	".mjs":         "text/javascript; charset=utf-8",
 	".png":         "image/png",
+	".proto":       "text/plain; charset=utf-8",
 	".svg":         "image/svg+xml",
 	".tgz":         "application/gzip",
 	".txt":         "text/plain; charset=utf-8",
@@ -67,6 +69,7 @@ var pageTypes = map[string]string{
 	".webmanifest": "application/manifest+json",
 	".webp":        "image/webp",
 	".woff2":       "font/woff2",
+	".yaml":        "text/plain; charset=utf-8",
 }
 
 // staticFile is a file of the web client. Its ETag and compressed forms are computed on first use.
@@ -84,12 +87,13 @@ type coding struct {
 	body func() []byte
 }
 
-// addStaticFiles registers a route for each file of the web client.
-func (s *Server) addStaticFiles(files fs.FS, tiles MapConfig) error {
+// addStaticFiles registers a route for each file of the web client. The page may load map tiles, and connect to
+// the origins in connect.
+func (s *Server) addStaticFiles(files fs.FS, tiles MapConfig, connect ...string) error {
 	routes := []Route{tiles.route()}
 	err := walkPage(files, func(name string, serve func(*Exchange) *Problem) {
 		if name == "" {
-			serve = tiles.allowTiles(serve)
+			serve = withPolicy(serve, allowSources(tiles.allowTiles(pagePolicy), "connect-src", connect...))
 		}
 		routes = append(routes, Route{Path: "/" + name, Name: "page", Serve: serve})
 	})
@@ -97,6 +101,20 @@ func (s *Server) addStaticFiles(files fs.FS, tiles MapConfig) error {
 		return fmt.Errorf("load web client files: %w", err)
 	}
 	return s.Mount(routes...)
+}
+
+// allowSources adds origins to a directive of a Content-Security-Policy.
+func allowSources(policy, directive string, origins ...string) string {
+	return strings.Replace(policy, directive, strings.Join(append([]string{directive}, origins...), " "), 1)
+}
+
+// withPolicy replaces the Content-Security-Policy that serve sends.
+func withPolicy(serve HandlerFunc, policy string) HandlerFunc {
+	return func(x *Exchange) *Problem {
+		problem := serve(x)
+		x.Ctx.Response.Header.Set(fasthttp.HeaderContentSecurityPolicy, policy)
+		return problem
+	}
 }
 
 // StaticFile returns a handler that serves body with compression, an ETag and the web client's security

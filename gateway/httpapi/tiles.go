@@ -68,16 +68,10 @@ func (c MapConfig) route() Route {
 	return Route{Path: "/map.json", Name: "page", Serve: StaticFile("map.json", body, false)}
 }
 
-// allowTiles wraps the handler of a page, and adds the tile host to the page's allowed image sources.
-func (c MapConfig) allowTiles(serve HandlerFunc) HandlerFunc {
-	parts := tileURLPattern.FindStringSubmatch(c.TileURL)
-	if parts == nil {
-		return serve
+// allowTiles adds the tile host to a Content-Security-Policy.
+func (c MapConfig) allowTiles(policy string) string {
+	if parts := tileURLPattern.FindStringSubmatch(c.TileURL); parts != nil {
+		return allowSources(policy, "img-src", parts[1])
 	}
-	policy := strings.Replace(pagePolicy, "img-src ", "img-src "+parts[1]+" ", 1)
-	return func(x *Exchange) *Problem {
-		problem := serve(x)
-		x.Ctx.Response.Header.Set("Content-Security-Policy", policy)
-		return problem
-	}
+	return policy
 }

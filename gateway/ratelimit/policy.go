@@ -10,7 +10,7 @@ import (
 var (
 	keyRequestsPerMinute = policy.NewInt("key_requests_per_minute", 6000, policy.Setting[int]{Unit: "requests", Min: 0, Max: 6_000_000,
 		Profiles: map[string]int{"dev": 0, "bench": 0},
-		About:    "limits the request rate of each server key. Zero means no limit. The default of 100 per second matches Easemob."})
+		About:    "limits the request rate of each server key, unless tenant_requests_per_minute is higher. Zero means no limit. The default of 100 per second matches Easemob."})
 	RequestsPerMinute = policy.NewInt("requests_per_minute", 1200, policy.Setting[int]{Unit: "requests", Min: 0, Max: 10_000_000,
 		Profiles: map[string]int{"dev": 0, "bench": 0},
 		About: "limits each user's request rate. Commands, searches and other requests are counted separately. Zero means no limit. " +

@@ -5,6 +5,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/policy"
+	"kith/actors/tenancy"
 )
 
 // maxBuckets limits the number of stored buckets, which use about 3 MB in total. A bucket is evicted, and
@@ -112,13 +113,16 @@ const (
 // Requests limits each user to their tenant's request rate with a token bucket, over all of
 // their connections and all protocols. It is safe for concurrent use.
 type Requests struct {
+	// Tenants holds the tenants whose usage is metered and limited. Set it before the first request.
+	Tenants *tenancy.Registry
+
 	buckets, lookups, hidden, files Buckets[User]
 	memory                          memoryUsage
 }
 
 // NewRequests returns a rate limiter whose buckets are all full.
 func NewRequests() *Requests {
-	return &Requests{buckets: NewBuckets[User](), lookups: NewBuckets[User](), hidden: NewBuckets[User](), files: NewBuckets[User]()}
+	return &Requests{Tenants: new(tenancy.Registry), buckets: NewBuckets[User](), lookups: NewBuckets[User](), hidden: NewBuckets[User](), files: NewBuckets[User]()}
 }
 
 // Take consumes one token from u's bucket and returns zero. If the bucket is empty, it returns the time
@@ -170,7 +174,10 @@ func (r *Requests) ChargeHidden(u User, events int, now time.Time) (wait time.Du
 // unlimited.
 func PerMinute(u User, p *policy.Policy) int {
 	if u.Number&keyBit != 0 {
-		return keyRequestsPerMinute.Of(p)
+		if keyRequestsPerMinute.Of(p) == 0 {
+			return 0
+		}
+		return max(keyRequestsPerMinute.Of(p), tenancy.RequestsPerMinute.Of(p)) // A backend can use its whole plan.
 	}
 	if u.Number&botBit != 0 {
 		return botRequestsPerMinute.Of(p)

@@ -220,6 +220,11 @@ func (s *Session) rpc(id uint32, m *entity.Method, data []byte) {
 		s.answer(id, nil, entity.Result{Err: entity.ErrMethodNotFound})
 		return
 	}
+	if s.hub.Requests.TakeTenant(s.caller.Tenant, m.IsEssential(), s.hub.Now()) > 0 {
+		// This does not count toward maxRefusals, because other users may have caused it.
+		s.answer(id, m, entity.Result{Err: ratelimit.ErrTenantRateLimited})
+		return
+	}
 	body := m.New()
 	size, err := s.dialect.Payload.UnmarshalRequest(data, body)
 	if err != nil {
@@ -227,6 +232,9 @@ func (s *Session) rpc(id uint32, m *entity.Method, data []byte) {
 		return
 	}
 	call, refusal := s.hub.Registry.NewCall(m, s.currentCaller(), body)
+	if refusal == nil {
+		refusal = auth.CheckPortal(s.policy, s.caller, m.Name)
+	}
 	if refusal == nil && s.overfull() {
 		refusal = errTooManyUnreadResponses
 	}

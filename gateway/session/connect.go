@@ -189,6 +189,9 @@ func (s *Session) refuseToken(id uint32, err *entity.Error) {
 
 // onRegistered handles the result of Devices.Connect.
 func (a *connectAttempt) onRegistered(r entity.Result) {
+	if r.Err == nil { // An earlier check would admit all clients that connect at the same time.
+		r.Err = a.hub.Requests.AdmitConnection(a.caller.Tenant)
+	}
 	if r.Err != nil {
 		if !a.endIfSignedOut(r.Err) {
 			a.refuse(a.command, r.Err)

@@ -212,6 +212,7 @@ func (h *Hub) register(s *Session) (tooMany *Session, came bool) {
 		all = slices.Delete(all, old, old+1)
 	}
 	h.count.Add(int64(len(all) - len(u.sessions[k])))
+	h.Requests.AddConnections(s.caller.Tenant, len(all)-len(u.sessions[k]))
 	u.sessions[k] = all
 	return tooMany, came
 }
@@ -244,6 +245,7 @@ func (h *Hub) unregister(s *Session) {
 	i := slices.Index(u.sessions[k], s)
 	if i >= 0 {
 		h.count.Add(-1)
+		h.Requests.AddConnections(s.caller.Tenant, -1)
 		defer h.broadcastPresence(s.caller)
 	}
 	defer u.mu.Unlock()

@@ -19,6 +19,12 @@ import (
 // data sends a TCP reset, which could make the client lose the disconnect reason.
 const closeGrace = time.Second
 
+// Any client can cause a warning about its origin, so the warnings' rate and size are limited.
+const (
+	originWarningInterval = time.Minute
+	maxLoggedOriginBytes  = 100
+)
+
 // A phase is the state of a connection.
 type phase uint8
 
@@ -193,7 +199,7 @@ func (c *conn) upgrade(b []byte) (n int, open bool) {
 	case err != nil && protocols&HTTP != 0 && !wire.IsUpgrade(b):
 		return len(b), c.handOffHTTP(protocols, b)
 	case err == nil:
-		err = s.cfg.admit(&u)
+		err = s.admit(&u)
 	}
 	if err != nil {
 		return len(b), c.refuse(err)
@@ -237,16 +243,21 @@ func (c *conn) refuse(err error) (open bool) {
 }
 
 // admit checks the path and origin of a WebSocket handshake.
-func (c *Config) admit(u *wire.Upgrade) error {
+func (s *Server) admit(u *wire.Upgrade) error {
 	if u.Path != wire.SocketPath {
 		return &wire.UpgradeError{Status: wire.StatusNotFound, Msg: "the WebSocket endpoint is " + wire.SocketPath}
 	}
-	if u.Origin == "" || slices.Contains(c.Origins, u.Origin) || slices.Contains(c.Origins, "*") {
+	if u.Origin == "" || slices.Contains(s.cfg.Origins, u.Origin) || slices.Contains(s.cfg.Origins, "*") {
 		return nil
 	}
 	if origin, err := url.Parse(u.Origin); err == nil && origin.Host == u.Host {
 		return nil
 	}
+	// Browsers hide the response from the page, so the log is the only place where a developer can see the cause.
+	s.originWarnings.Do(func() {
+		s.cfg.Log.Warn("rejected a WebSocket from another origin; if this is your app, add it to the origins setting",
+			"origin", u.Origin[:min(len(u.Origin), maxLoggedOriginBytes)])
+	})
 	return &wire.UpgradeError{Status: wire.StatusForbidden, Msg: "this origin is not allowed; ask the server's operator to add it to the origins setting"}
 }
 

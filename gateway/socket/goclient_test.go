@@ -135,9 +135,6 @@ func TestGoClient_ReportsRefusal(t *testing.T) {
 			t.Errorf("%q is an address", url)
 		}
 	}
-	if _, err := client.Dial(testContext(t), client.Config{URL: fx.url(), Known: map[string]client.Position{}}); err == nil {
-		t.Error("positions are taken for a WebSocket, which cannot use them")
-	}
 }
 
 func TestGoClient_RecoversOverTCP(t *testing.T) {

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/panjf2000/gnet/v2"
+	"golang.org/x/time/rate"
 
 	"kith/gateway/ratelimit"
 	"kith/gateway/session"
@@ -30,6 +31,8 @@ type Server struct {
 	addresses            *ratelimit.Addresses
 	unauthenticated      atomic.Int64 // number of unauthenticated connections
 	unauthenticatedBytes atomic.Int64 // bytes buffered for unauthenticated connections
+
+	originWarnings rate.Sometimes
 
 	started  chan struct{} // closed once the server listens
 	starting sync.Once
@@ -58,6 +61,7 @@ func New(cfg Config) (*Server, error) {
 	s := &Server{
 		cfg: cfg, metrics: newMetrics(cfg.Metrics), addresses: ratelimit.NewAddresses(cfg.MaxPerAddress),
 		started: make(chan struct{}), protocols: map[netip.AddrPort]Protocols{},
+		originWarnings: rate.Sometimes{Interval: originWarningInterval},
 		// Leave half of the cores for connected clients.
 		handshakeSlots: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2)),
 	}

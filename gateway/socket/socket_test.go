@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"log/slog"
 	"net"
 	"strings"
 	"testing"
@@ -44,6 +45,20 @@ func TestWebSocket_Handshake(t *testing.T) {
 				r.ends()
 			}
 		})
+	}
+}
+
+func TestWebSocket_LogsRejectedOriginOnce(t *testing.T) {
+	t.Parallel()
+	var log strings.Builder
+	s := &Server{cfg: Config{Log: slog.New(slog.NewTextHandler(&log, nil))}}
+	for range 3 {
+		if s.admit(&wire.Upgrade{Path: wire.SocketPath, Origin: "http://localhost:5173"}) == nil {
+			t.Fatal("the origin was admitted")
+		}
+	}
+	if want := `origins setting" origin=http://localhost:5173`; strings.Count(log.String(), want) != 1 {
+		t.Errorf("log = %q, want %q once", &log, want)
 	}
 }
 

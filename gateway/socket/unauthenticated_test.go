@@ -167,6 +167,8 @@ func TestUnauthenticated_DoNotBlockClients(t *testing.T) {
 			fx := newFixture(t, limited, func(c *Config) {
 				c.addressOf, c.Loops = ratelimit.AddressOf, 1
 				rawTCP(c)
+				start := time.Now()
+				c.Now = func() time.Time { return start } // Only eviction may close a connection, not a timeout.
 			})
 			fx.flood(fx.server.Addr(WebSocket), 17, 10, nil)
 			slow := fx.upgrade() // It needs more time than the others.

@@ -4,9 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"maps"
 	"regexp"
-	"slices"
 	"strings"
 
 	"kith/actors/entity"
@@ -25,6 +23,7 @@ type banner struct {
 	TCP       string `json:"tcp,omitempty"`
 	HTTP      string `json:"http"`
 	Internal  string `json:"internal"`
+	Relay     string `json:"relay,omitempty"` // empty with an external TURN server
 
 	KeyReminder string `json:"key_reminder,omitempty"`
 
@@ -38,6 +37,7 @@ func (c *ServeCmd) printBanner(out io.Writer, n *server.Node) error {
 		WebSocket: n.WebSocketURL(),
 		HTTP:      n.HTTPURL(),
 		Internal:  "http://" + n.InternalPort.Addr().String(),
+		Relay:     n.Calls.Addr(),
 		operator:  n.OperatorSocket.Addr().String(),
 	}
 	if addr := n.Socket.Addr(socket.Stream); addr != nil {
@@ -72,9 +72,12 @@ func (c *ServeCmd) printBanner(out io.Writer, n *server.Node) error {
 // tenantSummary returns a line with the profile and public URL of each tenant, and a link to the documentation.
 func tenantSummary(n *server.Node) string {
 	var lines strings.Builder
-	names := slices.Sorted(maps.Keys(n.Config.Tenants))
+	names := n.Config.ChatTenants()
 	for _, name := range names {
 		fmt.Fprintf(&lines, "Tenant %s, profile %s: %s\n", name, n.Config.Tenants[name].Profile, n.PublicURL(name))
+	}
+	if n.Config.HasPlatform() && n.Config.Web {
+		fmt.Fprintf(&lines, "Developer portal: %s/developers\n", n.PublicURL(config.DevelopersTenant))
 	}
 	if n.Config.Docs {
 		fmt.Fprintf(&lines, "API reference and tutorial: %s/docs\n", n.PublicURL(names[0]))
@@ -118,7 +121,7 @@ func (c *ServeCmd) tokenFlags(cfg config.Config, tenant string) string {
 	}
 	add("--set", "listen.ws=", c.ListenWS)
 	add("--set", "listen.http=", c.ListenHTTP)
-	if len(cfg.Tenants) > 1 {
+	if len(cfg.ChatTenants()) > 1 {
 		add("--tenant", "", tenant)
 	}
 	if t := cfg.Tenants[tenant]; cfg.ClockSpeed > 1 { // The command uses the machine's clock, so the token needs a long TTL.
@@ -143,15 +146,20 @@ func (b *banner) print(out io.Writer, footer string) error {
 	if tcp == "" {
 		tcp = "disabled (enable with --listen-tcp)"
 	}
+	relay := "external (calls.turn_urls)"
+	if b.Relay != "" {
+		relay = b.Relay + "   (UDP and TCP)"
+	}
 	_, err := fmt.Fprintf(out, `
 Kith is ready (version %s).
 
   WebSocket   %s
   Raw TCP     %s
   HTTP        %s
+  Call relay  %s
   Internal    %s   (/healthz /readyz /version)
   Operator    %s   (and /metrics /debug/pprof/)
 
-%s`, server.Version, b.WebSocket, tcp, b.HTTP, b.Internal, b.operator, footer)
+%s`, server.Version, b.WebSocket, tcp, b.HTTP, relay, b.Internal, b.operator, footer)
 	return err
 }

@@ -4,9 +4,7 @@ import (
 	"crypto/rand"
 	"fmt"
 	"io"
-	"maps"
 	"net/http"
-	"slices"
 	"strings"
 	"time"
 
@@ -80,7 +78,7 @@ func demoTenantOf(cfg config.Config, out io.Writer) string {
 
 // firstOwnKeyTenant returns the first tenant for which the server signs tokens, or "".
 func firstOwnKeyTenant(cfg config.Config) string {
-	for _, name := range slices.Sorted(maps.Keys(cfg.Tenants)) {
+	for _, name := range cfg.ChatTenants() {
 		if !cfg.Tenants[name].Keys.Set() {
 			return name
 		}

@@ -49,13 +49,19 @@ func TestDeploy_ManifestSettingsAreValid(t *testing.T) {
 	must(t, os.WriteFile(file, []byte(toml), 0o600))
 	var environ []string
 	for _, v := range regexp.MustCompile(`name: (KITH_\w+), (?:value: "?([^"}]*))?`).FindAllStringSubmatch(string(text), -1) {
-		value := strings.NewReplacer("$(KITH_CLUSTER__NAME)", "kith-1", "/etc/kith/kith.toml", file).Replace(v[2])
+		value := strings.NewReplacer("$(KITH_CLUSTER__NAME)", "kith-1", "$(MACHINE)", "machine-1", "/etc/kith/kith.toml", file).Replace(v[2])
 		environ = append(environ, v[1]+"="+value)
 	}
 	cfg, err := config.Load(config.Flags{}, environ)
 	must(t, err)
 	if c := cfg.Cluster; len(c.Join) != 3 || c.Advertise != c.Join[1] {
 		t.Errorf("kith-1 is at %q, and the others look for it among %q", c.Advertise, c.Join)
+	}
+	_, port, _ := strings.Cut(cfg.Calls.Listen, ":")
+	for _, protocol := range []string{"UDP", "TCP"} {
+		if want := "containerPort: " + port + ", hostPort: " + port + ", protocol: " + protocol; !strings.Contains(string(text), want) {
+			t.Errorf("the call relay is not exposed: the manifest lacks %q", want)
+		}
 	}
 	if key := cfg.Encryption.Holders["main"].File; filepath.Dir(key) != "/run/kith" || !strings.Contains(string(text), "/secret/"+filepath.Base(key)+",") {
 		t.Errorf("the encryption key is %q, want a secret that is copied to the memory volume", key)

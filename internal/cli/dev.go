@@ -52,6 +52,7 @@ func (DevCmd) Help() string {
 		"connection and uses the public API. The simulation pauses while no real user is online. Press Ctrl-C to stop.\n\n" +
 		demo.StaffHint + "\n\n" +
 		"Try the bots @ferry_bot, which has buttons and inline mode, and @shop_bot, which accepts fake payments.\n\n" +
+		"At /developers, you can sign up as a developer, create an app, and buy a plan with a fake card.\n\n" +
 		"If you turn on people nearby, simulated users appear around you. If you turn on crossed paths, the demo also " +
 		"simulates your phone's Bluetooth.\n\n" +
 		"Unless you pass --model or configure an assistant, the server includes Echo, a fake assistant that only " +
@@ -62,7 +63,7 @@ func (DevCmd) Help() string {
 
 // Run implements `kith dev`.
 func (c *DevCmd) Run() error {
-	c.Profile = config.DevProfile
+	c.Profile, c.Portal = config.DevProfile, true
 	if c.Behind != "" {
 		return c.runBehindProxy()
 	}
@@ -205,7 +206,7 @@ const demoPremiumPrice = 499
 // offerDemoPremium sells premium through the fake payment provider in each tenant that does not configure it.
 func offerDemoPremium(c *config.Config) {
 	for name, t := range c.Tenants {
-		if !t.Premium.Enabled && t.Premium.StripeSecret == "" {
+		if !t.Premium.Enabled && t.Premium.StripeSecret == "" && !c.IsPortalTenant(name) {
 			t.Premium.Enabled, t.Premium.Price = true, demoPremiumPrice
 			c.Tenants[name] = t
 		}
@@ -215,7 +216,7 @@ func offerDemoPremium(c *config.Config) {
 // connectedAccounts returns the connected users who signed up, as opposed to those who were given a token.
 func connectedAccounts(n *server.Node) (ids []string) {
 	for _, p := range n.LocalPresence() {
-		if signin.IsGeneratedID(p.User) {
+		if t := n.Tenants.Get(p.Tenant); t != nil && t.CanBeDefault() && signin.IsGeneratedID(p.User) {
 			ids = append(ids, p.User)
 		}
 	}

@@ -53,7 +53,8 @@ func (a *fakeAssistant) configure(c *config.Config) {
 			About: "A demo assistant that only quotes what you let it read. Send “never stop” to get an endless answer.",
 		}}
 	}
-	for name, t := range c.Tenants {
+	for _, name := range c.ChatTenants() {
+		t := c.Tenants[name]
 		labels := map[string]processors.Label{}
 		maps.Copy(labels, t.Processors)
 		if t.Translator.URL == "" {

@@ -185,4 +185,9 @@ func TestDemo_UsersAnswerVisitors(t *testing.T) {
 			t.Fatalf("nobody answers %v", c.content)
 		}
 	}
+	must(t, ann.Call(ctx, "Calls.Join", &pb.JoinCallRequest{ConversationId: direct.ConversationId}, &pb.JoinCallResponse{}))
+	servertest.Eventually(t, "lev declines the call", func() bool {
+		history, err := s.Call("ann", "Messages.History", fmt.Sprintf(`{"conversation_id":%d}`, direct.ConversationId))
+		return err == nil && strings.Contains(history, "DECLINED")
+	})
 }

@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"kith/actors/pb"
-	"kith/gateway/client/e2ee"
 	"kith/internal/demo"
+	"kith/internal/e2ee"
 	"kith/internal/server/servertest"
 )
 

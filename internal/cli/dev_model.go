@@ -63,7 +63,8 @@ func (c *DevCmd) configureModel(cfg *config.Config) {
 	all := map[string]assistants.Config{"local": {URL: c.Model, Model: c.ModelName, Name: "Local model"}}
 	maps.Copy(all, cfg.Assistants)
 	cfg.Assistants = all
-	for name, t := range cfg.Tenants {
+	for _, name := range cfg.ChatTenants() {
+		t := cfg.Tenants[name]
 		if t.Translator.URL == "" {
 			t.Translator.URL, t.Translator.Model = c.Model, c.ModelName
 			cfg.Tenants[name] = t

@@ -47,7 +47,9 @@ type LoadCmd struct {
 	Search    LoadSearchCmd    `cmd:"" help:"Measure search over 1 million messages, during and after indexing."`
 	Assistant LoadAssistantCmd `cmd:"" help:"Measure many assistant answers streaming concurrently."`
 	Push      LoadPushCmd      `cmd:"" help:"Measure push notifications to offline users."`
+	Tenants   LoadTenantsCmd   `cmd:"" help:"Measure how much a tenant far over its quota slows down another."`
 	Bots      LoadBotsCmd      `cmd:"" help:"Measure the cost of bot updates, and many waiting long polls."`
+	Calls     LoadCallsCmd     `cmd:"" help:"Measure relayed voice calls and their effect on message latency."`
 	Echo      LoadEchoCmd      `cmd:"" help:"Run the direct workload against a plain echo server for a network baseline."`
 
 	Worker     LoadWorkerCmd `cmd:"" hidden:"" help:"Run as a load worker process until standard input closes."`

@@ -20,10 +20,13 @@ type TenantCmd struct {
 	Create  TenantCreateCmd  `cmd:"" help:"Create a tenant. Its client secret is shown only once."`
 	List    TenantListCmd    `cmd:"" help:"List all tenants."`
 	Set     TenantSetCmd     `cmd:"" help:"Change a tenant's settings."`
+	Usage   TenantUsageCmd   `cmd:"" help:"Show a tenant's quotas and daily usage."`
 	Secret  TenantSecretCmd  `cmd:"" help:"Replace a tenant's client secret."`
 	Suspend TenantSuspendCmd `cmd:"" help:"Disconnect a tenant's users and reject its requests."`
 	Resume  TenantResumeCmd  `cmd:"" help:"End a tenant's suspension."`
 	Delete  TenantDeleteCmd  `cmd:"" help:"Permanently delete a tenant and all its data."`
+
+	Callback CallbackCmd `cmd:"" help:"Manage a tenant's pre-send and post-send callbacks."`
 }
 
 // Help returns the detailed help for `kith tenant`.
@@ -52,6 +55,7 @@ type TenantCreateCmd struct {
 	Org     string `placeholder:"ORG" help:"Organization in the app key ORG#APP. Default: the tenant's name."`
 	App     string `placeholder:"APP" help:"App in the app key ORG#APP. Default: the tenant's name."`
 	Profile string `placeholder:"PROFILE" help:"Policy profile. Default: standard."`
+	Plan    string `placeholder:"PLAN" help:"One of the plans in the configuration. Default: none, so there are no quotas."`
 }
 
 // Help returns the detailed help for `kith tenant create`.
@@ -77,7 +81,7 @@ func (c *TenantCreateCmd) Execute(out io.Writer) error {
 	if _, ok := cfg.Tenants[c.Name]; ok && config.IsSet("tenants", c.configFlags(), os.Environ()) {
 		return codedError{fmt.Errorf("the tenant %s already exists in the configuration file; choose another name", c.Name), exitRefused}
 	}
-	return c.issue(out, "create", httpapi.CreateTenantRequest{Tenant: c.Name, Org: c.Org, App: c.App, Profile: c.Profile})
+	return c.issue(out, "create", httpapi.CreateTenantRequest{Tenant: c.Name, Org: c.Org, App: c.App, Profile: c.Profile, Plan: c.Plan})
 }
 
 // TenantListCmd lists tenants.
@@ -110,8 +114,8 @@ func (c *TenantListCmd) Execute(out io.Writer) error {
 	if c.JSON {
 		return printJSON(out, all)
 	}
-	return printTable(out, all.Tenants, "no tenants", "NAME\tSOURCE\tPROFILE\tAPP KEY\tCREATED\tSTATE", func(t httpapi.Tenant) []string {
-		return []string{t.Tenant, t.Source, t.Profile, cmp.Or(t.AppKey, "-"), localTime(t.Created, "-"), tenantState(t)}
+	return printTable(out, all.Tenants, "no tenants", "NAME\tSOURCE\tPROFILE\tPLAN\tAPP KEY\tCREATED\tSTATE", func(t httpapi.Tenant) []string {
+		return []string{t.Tenant, t.Source, t.Profile, cmp.Or(t.Plan, "-"), cmp.Or(t.AppKey, "-"), localTime(t.Created, "-"), tenantState(t)}
 	})
 }
 
@@ -127,6 +131,7 @@ type TenantSetCmd struct {
 func (TenantSetCmd) Help() string {
 	return `Examples:
 
+  kith tenant set acme plan=pro
   kith tenant set acme policy.edit_window=1h
   kith tenant set acme policy.edit_window=
   kith tenant set acme webhook.url=https://acme.example/hook webhook.secret=@secret.txt

@@ -8,6 +8,7 @@ import (
 
 	"kith/gateway/ratelimit"
 	"kith/gateway/socket"
+	"kith/internal/service/calls"
 )
 
 // ConnectionsCeiling is the upper limit for max_connections. By default (fs.nr_open), Linux allows
@@ -40,6 +41,18 @@ func (c Config) publicListener() string {
 		}
 	}
 	return ""
+}
+
+// DefaultRelayListen returns the call relay's address if calls.listen is not set. Only a public server with a
+// fixed port takes the standard TURN port, so that many test servers can share a machine.
+func (c Config) DefaultRelayListen() string {
+	switch {
+	case !c.IsPublic():
+		return "127.0.0.1:0"
+	case strings.HasSuffix(c.Listen.WS, ":0"):
+		return c.Listen.WS
+	}
+	return calls.DefaultListen
 }
 
 // ForHTTP returns the HTTP address, which defaults to the WebSocket address.

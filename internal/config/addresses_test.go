@@ -49,3 +49,16 @@ func TestPublicURL_MustBeRootOfHost(t *testing.T) {
 		}
 	}
 }
+
+func TestDefaultRelayListen_IsPublicOnlyOnAPublicServer(t *testing.T) {
+	proxies := []string{"127.0.0.1"}
+	for want, c := range map[string]Config{
+		"127.0.0.1:0": Default(),
+		":3478":       {Listen: Default().Listen, TrustedProxies: proxies},
+		"127.0.0.9:0": {Listen: Listen{WS: "127.0.0.9:0"}, TrustedProxies: proxies},
+	} {
+		if got := c.DefaultRelayListen(); got != want {
+			t.Errorf("DefaultRelayListen = %q, want %q", got, want)
+		}
+	}
+}

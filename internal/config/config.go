@@ -17,6 +17,7 @@ import (
 	"kith/internal/llm/moderation"
 	"kith/internal/outbound"
 	"kith/internal/service/assistants"
+	"kith/internal/service/calls"
 	"kith/internal/service/files"
 	"kith/internal/service/premium"
 	"kith/internal/service/previews"
@@ -61,10 +62,16 @@ type Config struct {
 	// LinkPreviews configures which sites get link previews. To turn previews off, set
 	// tenants.*.policy.link_previews to false.
 	LinkPreviews previews.Config `toml:"link_previews"`
+	// Calls configures the relay for voice and video calls. See /docs/calls-operations.
+	Calls calls.Config `toml:"calls"`
 	// Payments configures the fake payment provider. Each bot has its own account at a real provider.
 	Payments Payments `toml:"payments"`
 	// Backup configures the backup schedule, retention and destination.
 	Backup backup.Config `toml:"backup"`
+	// Plans are named sets of quotas and other policy values for tenants. See /docs/plans. Default: none.
+	Plans map[string]Plan `toml:"plans"`
+	// Platform configures the developer portal. See /docs/platform.
+	Platform Platform `toml:"platform"`
 	// Tenants are isolated apps, each with its own users and settings. If none are configured, the server
 	// has one tenant, "demo", with the "standard" profile.
 	Tenants map[string]Tenant `toml:"tenants"`
@@ -196,7 +203,9 @@ type Tenant struct {
 	// Profile is the built-in policy profile. It is required, except for a single tenant
 	// "demo", whose default is "standard" ("dev" with `kith dev`).
 	Profile string `toml:"profile"`
-	// Policy overrides individual settings of the profile.
+	// Plan names one of the plans, whose values override the profile. Default: none.
+	Plan string `toml:"plan"`
+	// Policy overrides individual settings of the profile and the plan.
 	Policy policy.Policy `toml:"policy"`
 	// Accounts selects who manages user accounts: "own" if your app issues the tokens, or "kith" if users
 	// sign up and sign in through Kith (see sign_in). Default "own", or "kith" with `kith dev`.
@@ -221,6 +230,8 @@ type Tenant struct {
 	RunBy string `toml:"run_by"`
 	// Webhook receives the events of the tenant's conversations. Default: none.
 	Webhook outbound.Webhook `toml:"webhook"`
+	// Callbacks receive messages in Easemob's format. Their IDs are 1 to 4. Default: none.
+	Callbacks map[string]outbound.Callback `toml:"callbacks"`
 	// Scanner checks each uploaded file before other users can download it. Default: none.
 	Scanner files.Scanner `toml:"scanner"`
 	// Translator translates messages for users who opt in. Default: none.
@@ -262,10 +273,11 @@ type KeyFiles struct {
 func Default() Config {
 	pol, _ := policy.Profile(DefaultProfile) // The default profile always exists.
 	return Config{
-		DataDir: "data",
-		Listen:  Listen{WS: "127.0.0.1:8000", Internal: "127.0.0.1:8002"},
-		Storage: Storage{CacheBytes: 256 << 20, MemTableBytes: 64 << 20, MinFreeBytes: 1 << 30, PurgeEvery: 24 * time.Hour},
-		Tenants: map[string]Tenant{demoTenant: {Profile: DefaultProfile, Policy: pol}},
+		Platform: Platform{Plan: freePlan},
+		DataDir:  "data",
+		Listen:   Listen{WS: "127.0.0.1:8000", Internal: "127.0.0.1:8002"},
+		Storage:  Storage{CacheBytes: 256 << 20, MemTableBytes: 64 << 20, MinFreeBytes: 1 << 30, PurgeEvery: 24 * time.Hour},
+		Tenants:  map[string]Tenant{demoTenant: {Profile: DefaultProfile, Policy: pol}},
 
 		Web:                      true,
 		Docs:                     true,
@@ -277,6 +289,7 @@ func Default() Config {
 		Cluster:         cluster.DefaultSettings(),
 		HTTP:            httpapi.DefaultConfig(),
 		Files:           files.DefaultConfig(),
+		Calls:           calls.DefaultConfig(),
 		Encryption:      keyring.Config{Enabled: true},
 		Backup:          backup.DefaultConfig(),
 		Log:             Log{Level: slog.LevelInfo, Format: "text"},

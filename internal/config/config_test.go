@@ -125,6 +125,7 @@ func TestLoad_FileSetsEveryType(t *testing.T) {
 	}
 	other, _ := policy.Profile("easemob")
 	want := Config{
+		Calls:      Default().Calls,
 		DataDir:    "/var/lib/kith",
 		Listen:     Listen{WS: "127.0.0.1:9000", TCP: "127.0.0.1:9003", HTTP: "[::1]:9001", Internal: ":9002"},
 		Encryption: keyring.Config{Holders: map[string]keyring.HolderConfig{"kms": {Command: []string{"/etc/kith/kms", "eu"}}}},
@@ -143,6 +144,7 @@ func TestLoad_FileSetsEveryType(t *testing.T) {
 		HTTP:            httpapi.DefaultConfig(),
 		Files:           files.DefaultConfig(),
 		Cluster:         cluster.DefaultSettings(),
+		Platform:        Platform{Plan: freePlan},
 		Log:             Log{slog.LevelDebug, "json"},
 		ShutdownTimeout: 20 * time.Second,
 
@@ -207,7 +209,7 @@ func TestLoad_ErrorsListAllowedValues(t *testing.T) {
 		{`[tenants.demo.keys]` + "\n" + `eddas = "x"`, "did you mean tenants.demo.keys.eddsa?"},
 		{`listen = "127.0.0.1:1"`, "listen is a section, not a setting; its settings are ws, tcp, http, internal, insecure"},
 		{`tenants = ["a"]`, "tenants must contain one section per tenant, such as [tenants.demo]"},
-		{`tenants.demo = "dev"`, "tenants.demo is a section, not a setting; its settings are profile, policy, accounts, sign_in, audience, keys, terms, areas, run_by, webhook, scanner"},
+		{`tenants.demo = "dev"`, "tenants.demo is a section, not a setting; its settings are profile, plan, policy, accounts, sign_in, audience, keys, terms, areas, run_by, webhook"},
 		{`data_dir = 5`, "data_dir is 5; it must be a quoted string"},
 		{`data_dir = ""`, "data_dir is empty"},
 		{`max_connections = 1.5`, "max_connections is 1.5; it must be a whole number"},
@@ -372,7 +374,7 @@ func TestDecode_SupportsEveryField(t *testing.T) {
 			f := v.Type().Field(i)
 			tag := f.Tag.Get("toml")
 			switch {
-			case tag == "-", f.Type == reflect.TypeFor[policy.Policy](), f.Type == reflect.TypeFor[policy.PremiumLimits](): // Their keys are not fields.
+			case tag == "-", f.Type == reflect.TypeFor[policy.Policy](), f.Type == reflect.TypeFor[policy.PremiumLimits](), f.Type == reflect.TypeFor[PolicyValues](): // Their keys are not fields.
 			case tag == "":
 				t.Errorf("%s.%s has no key", v.Type(), f.Name)
 			case isSection(f.Type):

@@ -27,12 +27,15 @@ type problem struct {
 // decode fills c from a tree of settings, using the toml tags. It rejects unknown keys and lossy
 // conversions, unlike weakly typed decoders that would turn 1.5 into 1 or a typo into 0.
 func decode(c *Config, tree map[string]any) []problem {
-	var d decoder
+	d := decoder{config: c}
 	d.section(reflect.ValueOf(c).Elem(), tree, "")
 	return d.problems
 }
 
-type decoder struct{ problems []problem }
+type decoder struct {
+	config   *Config
+	problems []problem
+}
 
 func (d *decoder) refuse(key, format string, args ...any) {
 	d.problems = append(d.problems, problem{key: key, text: fmt.Sprintf(format, args...)})
@@ -61,6 +64,8 @@ func (d *decoder) section(dst reflect.Value, value any, key string) {
 			d.tenants(field, tree[name], at)
 		case field.Type() == reflect.TypeFor[policy.PremiumLimits]():
 			d.premiumLimits(field, tree[name], at)
+		case field.Type() == reflect.TypeFor[PolicyValues]():
+			d.policyValues(field, tree[name], at)
 		case field.Kind() == reflect.Map:
 			d.named(field, tree[name], at)
 		case isSection(field.Type()):
@@ -94,8 +99,8 @@ func (d *decoder) policy(p *policy.Policy, tree map[string]any, key string) {
 	}
 }
 
-// tenants decodes the tenant map. Each tenant's profile is applied before its policy overrides, regardless
-// of key order.
+// tenants decodes the tenant map. Each tenant's profile, plan and policy overrides are applied in this order,
+// regardless of key order.
 func (d *decoder) tenants(dst reflect.Value, value any, key string) {
 	tree, ok := value.(map[string]any)
 	if !ok {
@@ -116,10 +121,14 @@ func (d *decoder) tenants(dst reflect.Value, value any, key string) {
 				d.refuse(join(at, "profile"), "is %q; it must be one of %s", profile, strings.Join(policy.ProfileNames(), ", "))
 			}
 		}
+		if plan, _ := settings["plan"].(string); plan != "" {
+			d.applyPlan(&t.Policy, plan, join(at, "plan"))
+		}
 		d.section(reflect.ValueOf(&t).Elem(), tree[name], at)
 		checked, required := t.Webhook.Checks()
 		webhooks.CheckEnabled.Set(&t.Policy, checked)
 		webhooks.CheckRequired.Set(&t.Policy, required)
+		t.enablePreSend()
 		files.Scanned.Set(&t.Policy, t.Scanner.URL != "")
 		tenants[name] = t
 	}

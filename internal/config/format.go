@@ -45,6 +45,8 @@ func sectionOf(v reflect.Value, key string) section {
 		case name == "-":
 		case f.Type == reflect.TypeFor[policy.PremiumLimits]():
 			s.below = append(s.below, premiumLimitsSection(v.Field(i).Interface().(policy.PremiumLimits), join(key, name)))
+		case f.Type == reflect.TypeFor[PolicyValues]():
+			s.below = append(s.below, v.Field(i).Interface().(PolicyValues).section(join(key, name)))
 		case f.Type.Kind() == reflect.Map:
 			for _, one := range slices.SortedFunc(v.Field(i).Seq(), func(a, b reflect.Value) int { return strings.Compare(a.String(), b.String()) }) {
 				s.below = append(s.below, sectionOf(v.Field(i).MapIndex(one), join(join(key, name), one.String())))

@@ -45,6 +45,8 @@ type Flags struct {
 
 	// Profile overrides DefaultProfile. Commands set it in code; it is not a flag.
 	Profile string `kong:"-"`
+	// Portal makes platform.sign_up default to true. It is not a flag either.
+	Portal bool `kong:"-"`
 }
 
 // Load merges and validates the configuration file, the environment (in os.Environ format) and the flags.
@@ -58,7 +60,8 @@ func Load(flags Flags, environ []string) (Config, error) {
 	if err != nil {
 		return Config{}, err
 	}
-	return compose(cmp.Or(flags.Profile, DefaultProfile), file, envLayer(environ), given)
+	defaults := layer{name: "defaults", values: map[string]any{"platform": map[string]any{"sign_up": flags.Portal}}, spell: dotted}
+	return compose(cmp.Or(flags.Profile, DefaultProfile), defaults, file, envLayer(environ), given)
 }
 
 // compose applies layers to the defaults. Later layers override earlier ones.
@@ -73,7 +76,7 @@ func compose(demoProfile string, layers ...layer) (Config, error) {
 		return Config{}, err
 	}
 	merged := layer{name: "configuration", values: all, spell: dotted}
-	addDemo(merged.values, demoProfile)
+	addBuiltIns(merged.values, demoProfile)
 	c := Default()
 	c.fitToMemory(MemoryOf(os.DirFS("/")))
 	if problems := decode(&c, merged.values); len(problems) > 0 {

@@ -9,14 +9,16 @@ import (
 	"kith/internal/payment"
 )
 
-// PremiumAccount returns the provider account that bills a tenant's premium. It is zero if there is none,
-// and in a rehearsal, which must not change real subscriptions.
+// PremiumAccount returns the provider account that bills a tenant's premium, or the portal's plans. It is
+// zero if there is none, and in a rehearsal, which must not change real subscriptions.
 func (c Config) PremiumAccount(tenant string) payment.Account {
 	switch p := c.Tenants[tenant].Premium; {
 	case c.Rehearsal:
+	case c.IsPortalTenant(tenant) && c.Platform.StripeSecret != "":
+		return payment.Account{Key: c.Platform.StripeSecret, WebhookSecret: c.Platform.WebhookSecret}
 	case p.StripeSecret != "":
 		return payment.Account{Key: p.StripeSecret, WebhookSecret: p.WebhookSecret}
-	case p.Price > 0 && c.Payments.FakeURL != "":
+	case (p.Price > 0 || c.IsPortalTenant(tenant)) && c.Payments.FakeURL != "":
 		return payment.FakeAccount(c.Payments.FakeURL, "premium")
 	}
 	return payment.Account{}

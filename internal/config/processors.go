@@ -30,7 +30,7 @@ func (c Config) Parties(tenant string) (all []processors.Party) {
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.Assistants)) {
-		if a := c.Assistants[name]; a.Serves(tenant) {
+		if a := c.Assistants[name]; a.Serves(tenant) && !c.IsPortalTenant(tenant) {
 			item := a.Item(name)
 			named(assistantPrefix+name, processors.Assistant(item.Scopes), a.URL, processors.Label{Name: a.Provider, Privacy: a.Privacy, Elsewhere: a.Relayed})
 			all[len(all)-1].Called = item.Name
@@ -45,14 +45,22 @@ func (c Config) Parties(tenant string) (all []processors.Party) {
 	if t.Premium.StripeSecret != "" {
 		named("premium", processors.PremiumBilling, "", processors.Label{Name: "Stripe", Privacy: "https://stripe.com/privacy"})
 	}
+	if c.IsPortalTenant(tenant) && c.Platform.StripeSecret != "" {
+		named("plans", processors.PlanBilling, "", processors.Label{Name: "Stripe", Privacy: "https://stripe.com/privacy"})
+	}
 	add("webhook", processors.Webhook, t.Webhook.URL)
 	if t.Webhook.Check != "" {
 		named("webhook_check", processors.Checker, t.Webhook.URL, t.Processors["webhook"])
+	}
+	for _, id := range slices.Sorted(maps.Keys(t.Callbacks)) {
+		named("callback_"+id, t.callbackUse(id), t.Callbacks[id].URL, t.Processors[callbacksProcessor])
 	}
 	if payments.Enabled(&t.Policy) {
 		named("bot_payments", processors.BotPayments, "", processors.Label{Name: "Stripe", Privacy: "https://stripe.com/privacy"})
 	}
 	add("files", processors.Storage, c.Files.S3.URL)
+	add("call_relay", processors.CallRelay, c.Calls.ExternalAddress())
+	add("livekit", processors.GroupCalls, c.Calls.LiveKit.URL)
 	add("backups", processors.Backups, c.Backup.S3.URL)
 	add("map", processors.MapTiles, c.Map.TileURL)
 	add("scanner", processors.Scanner, t.Scanner.URL)

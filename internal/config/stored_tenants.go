@@ -16,9 +16,9 @@ import (
 // match a setting that names a file: the file may not exist on other nodes, and a console session must not
 // be able to read the server's files. The keys.* and *.key settings hold the key itself.
 var storedSettings = []string{
-	"profile", "policy.*", "accounts", "audience", "run_by",
+	"profile", "plan", "policy.*", "accounts", "audience", "run_by",
 	"keys.eddsa", "keys.es256", "keys.rs256", "keys.jwks",
-	"webhook.*", "review.rules.*", "content_review.rules.*", "calendar.*", "processors.*", "premium.*",
+	"webhook.*", "callbacks.*", "review.rules.*", "content_review.rules.*", "calendar.*", "processors.*", "premium.*",
 	"push.wait", "push.contact", "push.insecure_endpoints", "push.webhook.*", "push.fcm.key",
 	"push.apns.key", "push.apns.key_id", "push.apns.team_id", "push.apns.topic", "push.apns.sandbox",
 }
@@ -33,6 +33,11 @@ var appKeyPart = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_-]{0,63}$`)
 var reservedOrgs = []string{
 	"admin", "art", "assets", "calendar", "connection", "console", "debug", "dev", "developers", "docs", "file",
 	"healthz", "in", "metrics", "processors", "readyz", "t", "v1", "version",
+}
+
+// ValidOrg reports whether a stored tenant can have org as the first part of its app key.
+func ValidOrg(org string) bool {
+	return appKeyPart.MatchString(org) && !slices.Contains(reservedOrgs, strings.ToLower(org))
 }
 
 // CheckTenantNames validates the name, org and app of a new stored tenant.
@@ -63,12 +68,12 @@ func IsSecretSetting(key string) bool {
 // StoredTenant decodes and validates the settings of a stored tenant, and returns them with the tenant's
 // public token keys. Settings are keyed by dotted paths such as "policy.edit_window", and must include
 // "profile". It reads no files. The error has one line per problem, and contains no secrets.
-func StoredTenant(name string, settings map[string]string) (Tenant, []auth.Key, error) {
+func StoredTenant(name string, settings map[string]string, plans map[string]Plan) (Tenant, []auth.Key, error) {
 	tree, keys, err := splitStoredSettings(settings)
 	if err != nil {
 		return Tenant{}, nil, err
 	}
-	var c Config
+	c := Config{Plans: plans}
 	var k checker
 	for _, p := range decode(&c, map[string]any{"tenants": map[string]any{name: tree}}) {
 		k.errs = append(k.errs, errors.New(p.describe(dotted)))

@@ -28,7 +28,7 @@ func TestStoredTenant_RejectsBadSettings(t *testing.T) {
 			key, value, _ := strings.Cut(pair, "=")
 			settings[key] = value
 		}
-		if _, _, err := StoredTenant("acme", settings); err == nil || !strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), "canary") {
+		if _, _, err := StoredTenant("acme", settings, nil); err == nil || !strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), "canary") {
 			t.Errorf("%.80s: got %v, want %q and no secret", c.settings, err, c.want)
 		}
 	}

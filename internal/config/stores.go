@@ -59,6 +59,8 @@ func (c *Config) rehearseIfMarked() {
 		return
 	}
 	c.Backup, c.Operator.Socket, c.Cluster = backup.DefaultConfig(), "", cluster.DefaultSettings()
+	c.Calls.Listen, c.Calls.PublicAddress = "127.0.0.1:0", ""
+	c.Calls.LiveKit = Default().Calls.LiveKit // A rehearsal would close the real server's rooms.
 	if _, err := os.Stat(filepath.Join(c.DataDir, datadir.Files, datadir.Objects)); err == nil {
 		c.Files.Dir, c.Files.S3 = "", objects.S3Config{}
 	}

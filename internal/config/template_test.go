@@ -21,9 +21,9 @@ var rewrite = flag.Bool("rewrite", false, "write template.toml from the comments
 // configSources are the files in which the structs of the configuration are
 // declared.
 var configSources = []string{
-	"config.go", "../../gateway/certs/config.go", "../service/files/config.go", "../../gateway/httpapi/config.go", "../outbound/webhook.go",
+	"config.go", "../../gateway/certs/config.go", "../service/calls/config.go", "../service/files/config.go", "../../gateway/httpapi/config.go", "../outbound/webhook.go",
 	"../service/signin/config.go", "../service/translate/config.go", "../service/assistants/config.go", "../llm/moderation/config.go",
-	"../service/premium/config.go", "../../storage/keyring/config.go",
+	"../service/premium/config.go", "plans.go", "../livekit/config.go", "../../storage/keyring/config.go",
 	"../llm/client.go", "../../storage/objects/s3.go", "../../actors/cluster/settings.go", "../backup/config.go", "../../gateway/httpapi/tiles.go",
 }
 
@@ -82,6 +82,11 @@ func template(t *testing.T) string {
 #     [assistants.ask]
 #     url = "http://127.0.0.1:11434/v1"
 #     model = "llama3.2"
+#
+# To define a plan with quotas for tenants (see /docs/plans):
+#
+#     [plans.free]
+#     policy.tenant_users = 100
 #
 # To keep the encryption key off the data disk (see /docs/encryption-at-rest):
 #
@@ -200,7 +205,7 @@ func normal(c Config) Config {
 			}
 		}
 	}
-	none(&c.Origins, &c.TLS.Domains, &c.Operator.Names, &c.TrustedProxies, &c.Cluster.Join, &c.LinkPreviews.PrivateHosts)
+	none(&c.Origins, &c.TLS.Domains, &c.Operator.Names, &c.TrustedProxies, &c.Cluster.Join, &c.LinkPreviews.PrivateHosts, &c.Calls.TURNURLs)
 	for name, t := range c.Tenants {
 		none(&t.SignIn.PasskeyOrigins, &t.SignIn.NetworkMaps, &t.SignIn.DataCentres, &t.SignIn.Phone.Countries, &t.Translator.Languages)
 		none(&t.Calendar.Holidays, &t.Calendar.Workdays)

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"kith/actors/entity"
+	"kith/actors/feature/calls"
 	"kith/actors/feature/translations"
 	"kith/actors/pb"
 	"kith/actors/policy"
@@ -33,7 +35,7 @@ func (c Config) HasAccounts(tenant string) bool {
 // TenantNamed returns name if that tenant exists. An empty name selects the only tenant, and is an error
 // if there are several.
 func (c Config) TenantNamed(name string) (string, error) {
-	names := slices.Sorted(maps.Keys(c.Tenants))
+	names := c.ChatTenants()
 	if name == "" && len(names) == 1 {
 		return names[0], nil
 	}
@@ -70,8 +72,12 @@ func (l *PolicyLoader) Load(c Config, name string) (_ *Tenant, err error) {
 	if l.terms == nil {
 		l.terms, l.areas = map[string]*policy.Terms{}, map[string]*geo.Map{}
 	}
-	if l.terms[t.Terms] == nil {
-		if l.terms[t.Terms], err = legal.Load(t.Terms, new(t.Policy)); err != nil {
+	terms := t.Terms
+	if terms == "" && c.IsPortalTenant(name) {
+		terms = legal.DeveloperTerms
+	}
+	if l.terms[terms] == nil {
+		if l.terms[terms], err = legal.Load(terms, new(t.Policy)); err != nil {
 			return nil, fmt.Errorf("tenants.%s.terms: %w", name, err)
 		}
 	}
@@ -83,15 +89,19 @@ func (l *PolicyLoader) Load(c Config, name string) (_ *Tenant, err error) {
 		}
 		t.Policy.Areas = l.areas[t.Areas]
 	}
-	t.Policy.Terms, t.Policy.RunBy, t.Policy.ClockSpeed = legal.WithPolicy(l.terms[t.Terms], &t.Policy, l.AtRest), t.RunBy, c.ClockSpeed
+	t.Policy.Terms, t.Policy.RunBy, t.Policy.ClockSpeed = legal.WithPolicy(l.terms[terms], &t.Policy, l.AtRest), t.RunBy, c.ClockSpeed
 	t.Policy.Push, t.Policy.Assistants, t.Policy.Recipients = t.Push.Offer(), c.assistantsOf(name), c.recipientsOf(name)
 	t.Policy.FakePayments = c.Payments.FakeURL != ""
 	t.Policy.Calendar = t.Calendar.load()
 	t.Policy.Region, t.Policy.Transfers = c.Region, c.Transfers(name)
 	t.Policy.Premium = t.Premium.Plan()
+	entity.DeveloperPortal.Set(&t.Policy, c.IsPortalTenant(name))
 	user.PremiumEnabled.Set(&t.Policy, t.Premium.Enabled)
 	translations.Translates.Set(&t.Policy, t.Translator.URL != "")
 	translations.Transcribes.Set(&t.Policy, t.Transcriber.URL != "")
+	if sfu := c.Calls.LiveKit; sfu.URL != "" {
+		calls.SFUParticipants.Set(&t.Policy, sfu.MaxParticipants)
+	}
 	return &t, nil
 }
 
@@ -119,7 +129,7 @@ func (c Config) AuthTimeout() (longest time.Duration) {
 // assistantsOf returns a tenant's assistants, sorted by name.
 func (c Config) assistantsOf(tenant string) (items []*pb.AssistantItem) {
 	for _, name := range slices.Sorted(maps.Keys(c.Assistants)) {
-		if a := c.Assistants[name]; a.Serves(tenant) {
+		if a := c.Assistants[name]; a.Serves(tenant) && !c.IsPortalTenant(tenant) {
 			items = append(items, a.Item(name))
 		}
 	}

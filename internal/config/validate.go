@@ -79,6 +79,8 @@ func (c Config) Validate() error {
 	k.lines("files.", c.Files.Validate())
 	k.lines("files.s3.", c.Files.S3.Validate())
 	k.lines("link_previews.", c.LinkPreviews.Validate())
+	k.lines("calls.", c.Calls.Validate())
+	k.lines("calls.livekit.", c.Calls.LiveKit.Validate())
 	k.lines("encryption.", c.Encryption.Validate())
 	k.lines("backup.", c.Backup.Validate())
 	k.lines("backup.s3.", c.Backup.S3.Validate())
@@ -100,6 +102,8 @@ func (c Config) Validate() error {
 	if c.ShutdownTimeout < time.Second || c.ShutdownTimeout > 10*time.Minute {
 		k.refuse("shutdown_timeout is %v; it must be from 1s to 10m", c.ShutdownTimeout)
 	}
+	c.checkPlans(&k)
+	c.checkPlatform(&k)
 	c.checkTenants(&k)
 	c.checkAssistants(&k)
 	c.checkRegions(&k)
@@ -173,6 +177,7 @@ func (c Config) checkTenants(k *checker) {
 		t.checkAccounts(k, key)
 		c.checkProcessors(k, name)
 		k.lines(key+".webhook.", t.Webhook.Validate())
+		t.checkCallbacks(k, key)
 		k.lines(key+".scanner.", t.Scanner.Validate())
 		k.lines(key+".push.", t.Push.Validate())
 		k.lines(key+".review.", t.Review.Validate())
@@ -211,7 +216,7 @@ func (c Config) checkProcessors(k *checker, tenant string) {
 	k.lines(key+".transcriber.", t.Transcriber.Validate())
 	k.lines(key+".premium.", t.Premium.Validate(c.Payments.FakeURL != ""))
 	k.lines(key+".premium.limits.", t.Premium.Limits.Validate(&t.Policy))
-	var ids []string
+	ids := []string{callbacksProcessor}
 	for _, p := range c.Parties(tenant) {
 		ids = append(ids, p.ID)
 	}

@@ -47,7 +47,7 @@ func (t *Town) watch(ctx context.Context) error {
 		t.sleep()
 	case !quiet && !t.awake:
 		t.awake, t.active = true, time.Now()
-		for _, do := range []func(context.Context) error{t.startScene, t.rotateOnline, t.syncDevices, t.follow, t.moveResident, t.stageEncounter} {
+		for _, do := range []func(context.Context) error{t.startScene, t.rotateOnline, t.declineCalls, t.syncDevices, t.follow, t.moveResident, t.stageEncounter} {
 			t.after(0, do)
 		}
 	}
@@ -114,6 +114,28 @@ func (t *Town) pollDialogs(ctx context.Context, p *resident) error {
 			if last := d.State.GetLast(); last != nil && d.State.Unread > 0 && t.isVisitor(last.By) {
 				t.handleMessage(visitorMessage{p, d.ConversationId, last})
 			}
+		}
+	}
+	return nil
+}
+
+// declineCalls declines the calls that ring for residents, who cannot talk. It polls, because most residents are
+// offline.
+func (t *Town) declineCalls(ctx context.Context) error {
+	defer t.after(rotateEvery, t.declineCalls)
+	for _, p := range t.Script.People {
+		if p.Visitor {
+			continue
+		}
+		ringing := &pb.ListIncomingCallsResponse{}
+		if err := t.callHTTP(ctx, t.people[p.ID], "Calls.ListIncoming", &pb.ListIncomingCallsRequest{}, ringing); err != nil {
+			return err
+		}
+		for _, call := range ringing.Calls {
+			decline := &pb.LeaveCallRequest{ConversationId: call.ConversationId, CallId: call.CallId, Reason: pb.LeaveCallRequest_DECLINE}
+			t.after(t.randomDuration(2*time.Second, 3*time.Second), func(ctx context.Context) error {
+				return t.call(ctx, p.ID, "Calls.Leave", decline, &pb.LeaveCallResponse{})
+			})
 		}
 	}
 	return nil

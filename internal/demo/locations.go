@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"kith/actors/pb"
-	"kith/gateway/client/phone"
 	"kith/geo"
+	"kith/internal/phone"
 )
 
 // The town follows its visitors: when a visitor turns on People Nearby, the residents and places move to

@@ -58,7 +58,7 @@ type replyJob struct {
 func (t *Town) handleMessage(h visitorMessage) {
 	c := t.chatOf(h.conversation)
 	sent := messageOf(h.event)
-	if h.event.Seq <= c.heard || sent == nil {
+	if h.event.Seq <= c.heard || sent == nil || sent.Content.GetCall() != nil {
 		return
 	}
 	c.heard, t.active, t.seen = h.event.Seq, time.Now(), time.Now()

@@ -17,9 +17,9 @@ import (
 
 	"kith/actors/pb"
 	"kith/gateway/client"
-	"kith/gateway/client/e2ee"
-	"kith/gateway/client/phone"
 	"kith/geo"
+	"kith/internal/e2ee"
+	"kith/internal/phone"
 )
 
 // A Config configures a town.

@@ -269,10 +269,23 @@ func (w *writer) plainText(sent *pb.MessageSent) string {
 		return named("Invoice", t.Invoice.GetTitle(), t.Invoice.GetDescription())
 	case *pb.Content_PaymentReceipt:
 		return named("Receipt", t.PaymentReceipt.GetTitle(), t.PaymentReceipt.GetOrderId())
+	case *pb.Content_Call:
+		if t.Call.GetVideo() {
+			return named("Video call", w.callResult(t.Call))
+		}
+		return named("Voice call", w.callResult(t.Call))
 	case *pb.Content_Encrypted:
 		return w.say("This message is end-to-end encrypted, so only your devices have its text.")
 	case *pb.Content_Custom:
 		return named(t.Custom.GetType(), t.Custom.GetData())
 	}
 	return w.say("The text of this message is not available to you.")
+}
+
+// callResult returns a call's duration in minutes and seconds, or says that it was not answered.
+func (w *writer) callResult(c *pb.CallRecord) string {
+	if c.GetOutcome() != pb.CallRecord_COMPLETED && c.GetOutcome() != pb.CallRecord_FAILED {
+		return w.say("Not answered")
+	}
+	return fmt.Sprintf("%d:%02d", c.DurationSeconds/60, c.DurationSeconds%60)
 }

@@ -29,7 +29,7 @@ import (
 	"kith/actors/policy"
 )
 
-//go:embed kith words
+//go:embed developers kith words
 var own embed.FS
 
 const (
@@ -42,11 +42,16 @@ const (
 	maxVersions = 100
 )
 
+// DeveloperTerms is the folder name with which Load returns the default terms of the developer portal.
+const DeveloperTerms = "(developers)"
+
 // Load reads the terms from the directory folder, or returns the default terms if folder is "". The
 // tenant's policy, pol, supplies the retention periods for {{stored}}.
 func Load(folder string, pol *policy.Policy) (*policy.Terms, error) {
 	files, err := fs.Sub(own, "kith")
-	if folder != "" {
+	if folder == DeveloperTerms {
+		files, err = fs.Sub(own, "developers")
+	} else if folder != "" {
 		files, err = os.DirFS(folder), nil
 	}
 	if err != nil {

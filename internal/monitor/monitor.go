@@ -168,12 +168,13 @@ func (m *Monitor) Report(span string) (Report, error) {
 	if now[SendMs] > BudgetMs { // The first notice explains the slowness.
 		report.Notices[0].Since = m.slowSince()
 	}
-	report.Notices = append(report.Notices, r.since(m.hour[0]).fileNotices()...)
+	hour := r.since(m.hour[0])
+	report.Notices = append(report.Notices, slices.Concat(hour.fileNotices(), hour.relayNotices())...)
 	for _, metric := range gone {
 		report.Notices = append(report.Notices, Notice{What: "A metric is missing", Why: "The server does not report " + metric + ", so statistics that depend on it are unavailable."})
 	}
 	if span != "" {
-		report.Methods, report.Chart = r.since(m.hour[0]).slowest(), m.chart(span, r)
+		report.Methods, report.Chart = hour.slowest(), m.chart(span, r)
 	}
 	return report, nil
 }

@@ -188,3 +188,20 @@ func TestNotices_FileProblemLastsOneHour(t *testing.T) {
 		t.Error("after 70 minutes there is still a notice")
 	}
 }
+
+func TestReport_RelayWarnsOnlyAtBandwidthLimit(t *testing.T) {
+	s := start(t, "", noon)
+	wantWarning := func(when string, want bool) {
+		if notices := fmt.Sprint(s.report("").Notices); strings.Contains(notices, "relay") != want {
+			t.Errorf("%s: notices = %s, want a relay warning: %v", when, notices, want)
+		}
+	}
+	wantWarning("without a relay", false)
+	dropped := promauto.With(s.registry).NewCounterVec(prometheus.CounterOpts{Name: relayDrops}, []string{"reason"})
+	dropped.WithLabelValues("no_peer").Inc()
+	s.run(time.Minute, .001)
+	wantWarning("after a packet to a departed peer", false)
+	dropped.WithLabelValues("max_mbit").Inc()
+	s.run(time.Minute, .001)
+	wantWarning("at the limit", true)
+}

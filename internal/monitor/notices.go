@@ -79,3 +79,13 @@ func (snap snapshot) fileNotices() (all []Notice) {
 	}
 	return all
 }
+
+// relayNotices reports a call relay that reached its bandwidth limit. snap should cover about an hour.
+func (snap snapshot) relayNotices() []Notice {
+	dropped := snap.counters[relayDrops+" max_mbit"]
+	if dropped == 0 {
+		return nil
+	}
+	return []Notice{{What: "The call relay reached its bandwidth limit", Page: "calls",
+		Why: fmt.Sprintf("Raise calls.max_mbit if your network allows it. Packets dropped in the last hour: %.0f.", dropped)}}
+}

@@ -40,6 +40,9 @@ const (
 // fileProblems is not summed over labels. A snapshot stores it under "<metric name> <problem>".
 const fileProblems = "kith_files_problems_total"
 
+// relayDrops is stored both as a sum and under "<metric name> <reason>".
+const relayDrops = "kith_relay_dropped_packets_total"
+
 func read(families []*dto.MetricFamily, at time.Time) snapshot {
 	r := snapshot{at: at, gauges: map[string]float64{}, counters: map[string]float64{}, histograms: map[string]histogram{}, methods: map[string]methodCalls{}}
 	for _, f := range families {
@@ -51,6 +54,9 @@ func read(families []*dto.MetricFamily, at time.Time) snapshot {
 				r.addCalls(m)
 			case name == fileProblems:
 				r.counters[name+" "+label(m, "problem")] = m.Counter.GetValue()
+			case name == relayDrops:
+				r.counters[name] += m.Counter.GetValue()
+				r.counters[name+" "+label(m, "reason")] = m.Counter.GetValue()
 			case m.Gauge != nil:
 				r.gauges[name] += m.Gauge.GetValue()
 			case m.Counter != nil:

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"math"
 	"slices"
+	"strings"
 )
 
 // Stats holds values derived from the metrics, by name. An unknown value is absent, not 0.
@@ -28,6 +29,11 @@ const (
 	Free        = "free_bytes"
 	Stored      = "store_bytes"
 	FileBytes   = "file_bytes" // size of uploaded files, on disk or in S3
+
+	RelayCalls       = "relay_calls" // voice and video calls that use this node's relay
+	RelayAllocations = "relay_allocations"
+	RelayMbit        = "relay_mbit"  // per second
+	RelayDrops       = "relay_drops" // packets per second
 )
 
 const (
@@ -57,6 +63,10 @@ var sources = []struct {
 	{Free, "kith_storage_free_bytes", level},
 	{Stored, "kith_storage_disk_bytes", level},
 	{FileBytes, "kith_files_stored_bytes", level},
+	{RelayCalls, "kith_relay_calls", level},
+	{RelayAllocations, "kith_relay_allocations", level},
+	{RelayMbit, "kith_relay_bytes_total", func(r snapshot, metric string) float64 { return rate(r, metric) * 8 / 1e6 }},
+	{RelayDrops, relayDrops, rate},
 }
 
 func level(r snapshot, metric string) float64    { return r.gauges[metric] }
@@ -69,7 +79,9 @@ func (snap snapshot) stats() (all Stats, gone []string) {
 	for _, s := range sources {
 		_, gauge := snap.gauges[s.metric]
 		if _, counter := snap.counters[s.metric]; !gauge && !counter {
-			gone = append(gone, s.metric)
+			if !strings.HasPrefix(s.metric, "kith_relay_") { // An external TURN server can replace the relay.
+				gone = append(gone, s.metric)
+			}
 		} else if v := s.of(snap, s.metric); !math.IsNaN(v) {
 			all[s.figure] = rounded(v)
 		}

@@ -26,7 +26,7 @@ func (n *Node) botService() service {
 	}
 }
 
-// eventListener passes the host's events and signals to both the sessions and the Bot API.
+// eventListener passes the host's events and signals to the sessions, the Bot API and callbacks.
 type eventListener struct {
 	*session.Hub
 	node *Node
@@ -37,6 +37,9 @@ func (l eventListener) Published(e *entity.Event) {
 	l.Hub.Published(e)
 	if e.Ref.Kind == pb.Kind_USER {
 		l.node.Bots.Published(e)
+	}
+	if said, ok := e.Body.(*pb.RoomMessage); ok && !l.node.Config.Rehearsal && l.node.Host.Leading() != nil {
+		l.node.Webhooks.HandleRoomMessage(e, said)
 	}
 }
 

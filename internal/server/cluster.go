@@ -51,6 +51,7 @@ func (n *Node) openCluster() error {
 		Fail: func(err error) { n.Failed <- err },
 	}, n.registry, n.Log)
 	n.tail = cluster.AtLeader(n.Host, "tail", n.tailAtLeader)
+	n.registerCallbackRPCs()
 	return nil
 }
 

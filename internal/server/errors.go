@@ -32,6 +32,12 @@ var (
 		"the name {tenant} belongs to a tenant from an earlier configuration or another node's configuration; choose another name")
 	errTenantHasNoSecret = entity.DefineError(entity.Unknown, "tenant_has_no_secret",
 		"the tenant was created, but its client secret was not ({cause}); run kith tenant secret {tenant}")
+	errInvalidCallback = entity.DefineError(entity.Invalid, "invalid_callback",
+		"invalid callback: {detail}")
+	errTooManyCallbacks = entity.DefineError(entity.TooLarge, "too_many_callbacks",
+		"an app can have at most {limit} callbacks; remove one first")
+	errCallbackNotFound = entity.DefineError(entity.NotFound, "app_callback_not_found",
+		"the app has no callback with this ID")
 	errUnknownMark = entity.DefineError(entity.Invalid, "unknown_mark",
 		"unknown mark \"{mark}\"; choose verified, staff, scam, fake or none")
 	errUnknownKeyScope = entity.DefineError(entity.Invalid, "unknown_key_scope",

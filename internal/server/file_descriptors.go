@@ -13,6 +13,7 @@ import (
 	"kith/internal/service/files"
 	"kith/internal/service/push"
 	"kith/internal/service/webhooks"
+	"kith/internal/turnrelay"
 	"kith/storage"
 	"kith/storage/objects"
 )
@@ -33,7 +34,7 @@ func MaxConnections(c config.Config) (int, error) {
 // otherDescriptors returns the number of file descriptors to reserve for everything except client sockets.
 // It does not depend on the tenants.
 func otherDescriptors(c config.Config) (n int) {
-	n = outbound.PoolConnections + botapi.MaxWebhookSockets
+	n = outbound.PoolConnections + botapi.MaxWebhookSockets + turnrelay.MaxConnections
 	for _, a := range c.Assistants {
 		n += a.Connections()
 	}

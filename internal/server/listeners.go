@@ -84,7 +84,8 @@ func (n *Node) openClients() error {
 	n.HTTP, err = httpapi.New(limits, httpapi.Deps{
 		Registry: registry, Submitter: backend{n.Host, n.submitUnlessSuspended, n.Files}, Tokens: tokens, Requests: n.requests, SignOuts: hub.SignOuts,
 		Policy: n.Tenants.Policy, Now: monotonicNow, Metrics: n.Metrics, Log: n.Log, Page: page, Map: n.Config.Map,
-		Tenant: n.Host.Tenant,
+		Connect: n.Config.Calls.LiveKit.Origins(),
+		Tenant:  n.Host.Tenant,
 	})
 	for _, s := range n.services {
 		if s.Mount != nil && err == nil {

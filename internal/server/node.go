@@ -37,9 +37,12 @@ import (
 	"kith/internal/outbound"
 	"kith/internal/service/assistants"
 	"kith/internal/service/botapi"
+	"kith/internal/service/calls"
 	"kith/internal/service/console"
 	"kith/internal/service/diagnostics"
 	"kith/internal/service/files"
+	"kith/internal/service/metering"
+	"kith/internal/service/premium"
 	"kith/internal/service/push"
 	"kith/internal/service/signin"
 	"kith/internal/service/sponsored"
@@ -85,6 +88,7 @@ type Node struct {
 	registryState registryState
 	tenantsMu     sync.Mutex // serializes UpdateStoredTenants; guards policies
 	policies      config.PolicyLoader
+	premium       *premium.Service
 	outbound      *outbound.Pool
 	storedTenants []string // tenants that were configured or had data at startup
 
@@ -95,8 +99,10 @@ type Node struct {
 	HTTP         *httpapi.Server
 	SignIn       *signin.Service
 	Bots         *botapi.Service
+	Calls        *calls.Service
 	translations *translate.Service
 	diagnostics  *diagnostics.Service
+	metering     *metering.Service
 	sponsored    *sponsored.Service
 	Verifier     *auth.Verifier
 	certs        *certs.Source
@@ -136,6 +142,7 @@ type Node struct {
 	// Reloads.
 	Reread        func() (config.Config, error) // reads the configuration again; may be set before Start
 	reloadSignals reloadSignals
+	callbacks     callbackRPCs
 	latest        config.Config       // the last configuration read; used only by Reload
 	keyFiles      map[string]string   // the last KeyFileStates; used only by Reload
 	pause         func(time.Duration) // n.sleep, except in tests
@@ -190,6 +197,7 @@ func (n *Node) closeStore(context.Context) error { return n.DB.Close() }
 // tells left over from the last shutdown, and publishes their events.
 func (n *Node) openSessions() (err error) {
 	n.requests = ratelimit.NewRequests()
+	n.requests.Tenants = n.Tenants
 	n.hub, err = session.NewHub(session.Config{
 		Registry: n.registry, Version: Version, Log: n.Log, Metrics: n.Metrics,
 		Requests: n.requests, AuthTimeout: n.Config.AuthTimeout(), Now: monotonicNow,

@@ -9,18 +9,17 @@ import (
 )
 
 func (n *Node) premiumService() service {
-	var s *premium.Service
 	return service{
 		Open: func() error {
-			s = premium.New(premium.Deps{
+			n.premium = premium.New(premium.Deps{
 				Registry: n.registry, Tenants: n.Tenants, PublicURL: n.PublicURL, Pool: n.outbound, Log: n.Log,
 				Account: func(t *tenancy.Tenant) payment.Account { return n.configOf(t).PremiumAccount(t.Name) },
 			})
 			return nil
 		},
-		Consumers: func() map[string]host.Consumer { return map[string]host.Consumer{"premium": s} },
-		Mount:     func(h *httpapi.Server) error { return s.Mount(h) },
-		Start:     func() error { s.Serve(n.Host); return nil },
-		Stop:      infallible(func() { s.Stop() }),
+		Consumers: func() map[string]host.Consumer { return map[string]host.Consumer{"premium": n.premium} },
+		Mount:     func(h *httpapi.Server) error { return n.premium.Mount(h) },
+		Start:     func() error { n.premium.Serve(n.Host); return nil },
+		Stop:      infallible(func() { n.premium.Stop() }),
 	}
 }

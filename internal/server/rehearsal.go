@@ -66,9 +66,12 @@ func (discardConsumer) Handle(_ entity.JournalEntry, done func(error)) {
 
 // Answer implements host.ExternalResolver.
 func (discardConsumer) Answer(q *entity.PendingAsk, done func()) {
-	if _, ok := q.Req.(*pb.CheckMessageRequest); ok {
+	switch q.Req.(type) {
+	case *pb.CheckMessageRequest:
 		q.Answer(&pb.CheckMessageResponse{}, nil)
-	} else {
+	case *pb.PreSendRequest:
+		q.Answer(&pb.PreSendResponse{}, nil)
+	default:
 		q.Answer(nil, errRehearsalIsolated)
 	}
 	go done()

@@ -284,7 +284,7 @@ func reloadable(old, new config.Config, key []string) bool {
 	case "webhook":
 		return was.Webhook.Check == is.Webhook.Check
 	case "policy":
-		return was.Profile != is.Profile // Report a profile change once, not for each policy key.
+		return was.Profile != is.Profile || was.Plan != is.Plan // Report such a change once, not for each policy key.
 	}
 	return false
 }

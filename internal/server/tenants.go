@@ -52,6 +52,8 @@ type StoredTenant struct {
 	Settings   config.Tenant      // validated, and without file paths
 	SigningKey ed25519.PrivateKey // must derive from Number, because names can be reused
 	Keys       []auth.Key         // accepted in addition to the signing key
+
+	Org, App, ClientID string
 }
 
 // UpdateStoredTenants removes stored tenants, and then adds or replaces others, in one atomic step. The
@@ -85,6 +87,7 @@ func (n *Node) buildStoredTenant(s *StoredTenant, removed []entity.Tenant) (*ten
 		return nil, err
 	}
 	t := &tenancy.Tenant{Name: s.Name, Number: s.Number, Policy: &settings.Policy, Stored: true, Suspended: s.Suspended, Settings: &tenantSettings{Tenant: settings}}
+	t.Org, t.App, t.ClientID = s.Org, s.App, s.ClientID
 	key, keys := s.SigningKey, slices.Clone(s.Keys)
 	// A token without a key id can match only one key per algorithm, and the tenant's own has priority.
 	if !slices.ContainsFunc(keys, func(k auth.Key) bool { return k.ID == "" && k.Algorithm == auth.EdDSA }) {

@@ -28,10 +28,16 @@ func (o Operator) tenantHandlers() map[string]httpapi.ConsoleHandler {
 		"tenants":         httpapi.JSONHandler(o.listTenants),
 		"tenants/create":  httpapi.JSONHandler(o.createTenant),
 		"tenants/set":     httpapi.JSONHandler(o.setTenant),
+		"tenants/usage":   httpapi.JSONHandler(o.describeUsage),
 		"tenants/secret":  httpapi.JSONHandler(o.rotateSecret),
 		"tenants/suspend": httpapi.JSONHandler(o.suspendTenant),
 		"tenants/resume":  httpapi.JSONHandler(o.resumeTenant),
 		"tenants/delete":  httpapi.JSONHandler(o.deleteTenant),
+
+		"tenants/callbacks":        httpapi.JSONHandler(o.listCallbacks),
+		"tenants/callbacks/add":    httpapi.JSONHandler(o.addCallback),
+		"tenants/callbacks/remove": httpapi.JSONHandler(o.removeCallback),
+		"tenants/callbacks/retry":  httpapi.JSONHandler(o.retryCallbacks),
 	}
 }
 
@@ -43,7 +49,7 @@ func (o Operator) listTenants(_ string, req httpapi.TenantsRequest) (httpapi.Ten
 	if err != nil {
 		return httpapi.Tenants{}, err
 	}
-	page := httpapi.Tenants{Tenants: []httpapi.Tenant{}, Total: int(rows.Total) + len(o.Config.Tenants)}
+	page := httpapi.Tenants{Tenants: []httpapi.Tenant{}, Total: int(rows.Total) + len(o.Config.Tenants), Plans: slices.Sorted(maps.Keys(o.Config.Plans))}
 	for _, row := range rows.Tenants {
 		if page.Tenants = append(page.Tenants, o.describeTenant(row)); rows.More {
 			page.Next = row.Name
@@ -51,7 +57,7 @@ func (o Operator) listTenants(_ string, req httpapi.TenantsRequest) (httpapi.Ten
 	}
 	for name, t := range o.Config.Tenants {
 		if strings.HasPrefix(name, req.Prefix) && name > req.After && (!rows.More || name <= page.Next) {
-			page.Tenants = append(page.Tenants, httpapi.Tenant{Tenant: name, Source: "config", State: "active", Profile: t.Profile})
+			page.Tenants = append(page.Tenants, httpapi.Tenant{Tenant: name, Source: "config", State: "active", Profile: t.Profile, Plan: t.Plan})
 		}
 	}
 	slices.SortFunc(page.Tenants, func(a, b httpapi.Tenant) int { return strings.Compare(a.Tenant, b.Tenant) })
@@ -61,7 +67,10 @@ func (o Operator) listTenants(_ string, req httpapi.TenantsRequest) (httpapi.Ten
 func (o Operator) createTenant(operator string, req httpapi.CreateTenantRequest) (none httpapi.TenantCredentials, err error) {
 	row := &pb.StoredTenant{
 		Name: req.Tenant, Org: cmp.Or(req.Org, req.Tenant), App: cmp.Or(req.App, req.Tenant), Profile: cmp.Or(req.Profile, config.DefaultProfile),
-		ClientId: rand.Text(), Salt: []byte(rand.Text()),
+		ClientId: rand.Text(), Salt: []byte(rand.Text()), Owner: req.Owner,
+	}
+	if req.Plan != "" {
+		row.Settings = append(row.Settings, &pb.TenantSetting{Key: "plan", Value: req.Plan})
 	}
 	if err := config.CheckTenantNames(row.Name, row.Org, row.App); err != nil {
 		return none, errInvalidOperatorArgument.With(err)
@@ -76,7 +85,7 @@ func (o Operator) createTenant(operator string, req httpapi.CreateTenantRequest)
 		return none, err
 	}
 	for range maxRegistryAttempts {
-		row.Number = uint32(entity.FirstStoredTenant + mathrand.N(entity.LastStoredTenant-entity.FirstStoredTenant+1))
+		row.Number = cmp.Or(req.Number, o.newTenantNumber())
 		if err = o.changeRegistry("Tenants.Create", &pb.CreateTenantRequest{Tenant: row.CloneVT()}); !errors.Is(err, tenants.ErrNumberTaken) {
 			break
 		}
@@ -89,6 +98,16 @@ func (o Operator) createTenant(operator string, req httpapi.CreateTenantRequest)
 		return none, errTenantHasNoSecret.With(err, row.Name)
 	}
 	return credentials, nil
+}
+
+// newTenantNumber returns a random number that no existing tenant has.
+func (o Operator) newTenantNumber() uint32 {
+	for {
+		number := entity.FirstStoredTenant + mathrand.N(entity.LastStoredTenant-entity.FirstStoredTenant+1)
+		if _, unserved := o.registryState.problems.Load(uint32(number)); !unserved && o.Tenants.Get(number) == nil {
+			return uint32(number)
+		}
+	}
 }
 
 // requireNeverConfigured rejects a name that any node's configuration has or had. Such a tenant keeps its
@@ -306,7 +325,7 @@ func (o Operator) changeRegistry(method string, req entity.Message) error {
 
 func (o Operator) describeTenant(row *pb.StoredTenant) httpapi.Tenant {
 	t := httpapi.Tenant{
-		Tenant: row.Name, Source: "store", State: strings.ToLower(row.State.String()), Profile: row.Profile,
+		Tenant: row.Name, Source: "store", State: strings.ToLower(row.State.String()), Profile: row.Profile, Owner: row.Owner,
 		Org: row.Org, App: row.App, AppKey: appKey(row), ClientID: row.ClientId, Created: time.UnixMilli(row.CreatedAt).UTC(), Settings: map[string]string{},
 	}
 	if row.DeleteAt != 0 {
@@ -315,6 +334,7 @@ func (o Operator) describeTenant(row *pb.StoredTenant) httpapi.Tenant {
 	for _, s := range row.Settings {
 		t.Settings[s.Key] = cmp.Or(s.Value, "(not shown)")
 	}
+	t.Plan = t.Settings["plan"]
 	if problem, ok := o.registryState.problems.Load(row.Number); ok {
 		t.Problem = problem.(string)
 	}

@@ -156,7 +156,7 @@ func (n *Node) decodeTenant(row *pb.StoredTenant) (StoredTenant, error) {
 	if lost != nil {
 		return StoredTenant{}, fmt.Errorf("the master key was replaced, so these settings must be set again: %s", strings.Join(lost, ", "))
 	}
-	settings, keys, err := config.StoredTenant(row.Name, values)
+	settings, keys, err := config.StoredTenant(row.Name, values, n.Config.Plans)
 	if err == nil {
 		err = n.Config.WithTenant(row.Name, settings).CheckRegion(row.Name)
 	}
@@ -164,6 +164,7 @@ func (n *Node) decodeTenant(row *pb.StoredTenant) (StoredTenant, error) {
 		keys[i].MinIssued = time.UnixMilli(row.CreatedAt).Unix()
 	}
 	return StoredTenant{
+		Org: row.Org, App: row.App, ClientID: row.ClientId,
 		Name: row.Name, Number: entity.Tenant(row.Number), Suspended: row.State == pb.StoredTenant_SUSPENDED,
 		Settings: settings, Keys: keys, SigningKey: ed25519.NewKeyFromSeed(deriveKey(k, "tokens")),
 	}, err

@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 
+	"kith/actors/entity"
 	"kith/actors/host"
 	"kith/actors/tenancy"
 	"kith/internal/outbound"
@@ -15,12 +16,20 @@ func (n *Node) webhookService() service {
 			n.Webhooks, err = webhooks.New(webhooks.Config{
 				Registry: n.registry, Tenants: n.Tenants, Webhook: func(t *tenancy.Tenant) outbound.Webhook { return settingsOf(t).Webhook },
 				Version: Version, Log: n.Log, Metrics: n.Metrics, SignedAt: n.estimatedTime,
+				Callbacks: func(t *tenancy.Tenant) map[string]outbound.Callback { return settingsOf(t).Callbacks }, App: n.callbackApp,
+				Online: func(t entity.Tenant, id string) bool { return n.hub.Online(entity.User(t, id)) },
 			})
 			return err
 		},
-		Consumers: func() map[string]host.Consumer { return map[string]host.Consumer{webhooks.ConsumerName: n.Webhooks} },
-		Start:     func() error { n.Webhooks.Serve(localSubmitter{n.Host}); return nil },
-		StepDown:  func() { n.Webhooks.Yield() },
-		Stop:      func(ctx context.Context) error { n.Webhooks.Stop(ctx); return nil },
+		Consumers: func() map[string]host.Consumer {
+			all := map[string]host.Consumer{webhooks.ConsumerName: n.Webhooks}
+			for _, id := range outbound.CallbackIDs {
+				all[webhooks.CallbackConsumerName(id)] = webhooks.CallbackConsumer{Worker: n.Webhooks, ID: id}
+			}
+			return all
+		},
+		Start:    func() error { n.Webhooks.Serve(localSubmitter{n.Host}); return nil },
+		StepDown: func() { n.Webhooks.Yield() },
+		Stop:     func(ctx context.Context) error { n.Webhooks.Stop(ctx); return nil },
 	}
 }

@@ -31,7 +31,7 @@ const (
 	// FileConnections is the number of HTTP connections that the workload needs in addition to one per
 	// user.
 	FileConnections = 2 * fillers
-	// probeEvery is the pause between the text messages that measure how transfers affect latency.
+	// probeEvery is the pause between the text messages that measure how a workload affects latency.
 	probeEvery = 5 * time.Millisecond
 	// longestTransfer is the histograms' maximum value.
 	longestTransfer = time.Hour
@@ -46,14 +46,6 @@ type filesLoad struct {
 	probe   *userPair // sends only text messages
 	run     uint32
 	next    atomic.Uint64 // the number of the last file
-}
-
-// userPair is a sender and a recipient.
-type userPair struct {
-	clients      [2]*client.Client
-	tokens       [2]string
-	conversation uint64
-	arrived      chan *pb.Event // messages seen by the recipient, one at a time
 }
 
 // A round holds the measurements of one phase.
@@ -80,9 +72,10 @@ func Files(ctx context.Context, s *loadtest.Server, p loadtest.Plan) (*loadtest.
 	if err := l.fill(ctx); err != nil { // Preload first, since it can outlast a token.
 		return nil, fmt.Errorf("preload files: %w", err)
 	}
-	defer l.close()
 	for i := range p.Users/2 + 1 {
-		if err := l.connectPair(ctx, i); err != nil {
+		l.pairs = append(l.pairs, &userPair{})
+		defer l.pairs[i].close()
+		if err := l.pairs[i].connect(ctx, s, i); err != nil {
 			return nil, err
 		}
 	}
@@ -105,48 +98,6 @@ func Files(ctx context.Context, s *loadtest.Server, p loadtest.Plan) (*loadtest.
 	r.Time("quiet_", "message latency, baseline", quiet.text)
 	r.Time("", "message latency under load", busy.text)
 	return r, err
-}
-
-// connectPair connects the nth pair and opens its conversation.
-func (l *filesLoad) connectPair(ctx context.Context, n int) (err error) {
-	c := &userPair{arrived: make(chan *pb.Event, 1)}
-	l.pairs = append(l.pairs, c)
-	names := [2]string{loadtest.UserName(2 * n), loadtest.UserName(2*n + 1)}
-	ctx, cancel := context.WithTimeout(ctx, loadtest.JoinTimeout)
-	defer cancel()
-	for i, name := range names {
-		if c.tokens[i], err = l.server.Token(name); err != nil {
-			return err
-		}
-		if c.clients[i], err = client.Dial(ctx, client.Config{URL: l.server.URL, Token: c.tokens[i], App: "kith load", Event: func(_ string, e *pb.Event) {
-			if i == 1 && e.By == names[0] && e.Type == messageSent {
-				select {
-				case c.arrived <- e:
-				default: // send reports the resulting mismatch.
-				}
-			}
-		}}); err != nil {
-			return fmt.Errorf("connect %s: %w", name, err)
-		}
-	}
-	for i := range names { // Both users open the chat, or it would be a message request.
-		opened := &pb.OpenDirectResponse{}
-		if err := c.clients[i].Call(ctx, "Directs.Open", &pb.OpenDirectRequest{UserId: names[1-i]}, opened); err != nil {
-			return fmt.Errorf("open the conversation of %s: %w", names[i], err)
-		}
-		c.conversation = opened.ConversationId
-	}
-	return nil
-}
-
-func (l *filesLoad) close() {
-	for _, c := range l.pairs {
-		for _, connection := range c.clients {
-			if connection != nil {
-				connection.Close()
-			}
-		}
-	}
 }
 
 // fill preloads the server with Plan.Stored small files.
@@ -175,8 +126,7 @@ func (l *filesLoad) number() uint64 { return uint64(l.run)<<32 + l.next.Add(1) }
 
 // round has pairs transfer files for d, then waits for the transfers in progress.
 func (l *filesLoad) round(ctx context.Context, what string, d time.Duration, pairs []*userPair) (r *round, err error) {
-	histogram := func() *hdrhistogram.Histogram { return hdrhistogram.New(1, longestTransfer.Microseconds(), 3) }
-	r = &round{upload: histogram(), download: histogram(), text: histogram()}
+	r = &round{upload: newLatencies(), download: newLatencies(), text: newLatencies()}
 	if r.before, err = l.server.Usage(ctx); err != nil {
 		return nil, err
 	}
@@ -281,30 +231,19 @@ func (l *filesLoad) thumbnail(ctx context.Context, c *userPair, place string) er
 	return nil
 }
 
-// send sends a message and returns its event once the recipient receives it.
-func (p *userPair) send(ctx context.Context, content *pb.Content) (*pb.Event, error) {
-	ctx, cancel := context.WithTimeout(ctx, loadtest.DrainTimeout)
-	defer cancel()
-	sent := &pb.SendResponse{}
-	if err := p.clients[0].Call(ctx, "Messages.Send", &pb.SendRequest{ConversationId: p.conversation, Content: content}, sent); err != nil {
-		return nil, fmt.Errorf("send a message: %w", err)
-	}
-	select {
-	case e := <-p.arrived:
-		if e.Seq != sent.Seq {
-			return nil, fmt.Errorf("received message %d of conversation %d, expected %d", e.Seq, p.conversation, sent.Seq)
-		}
-		return e, nil
-	case <-ctx.Done():
-		return nil, fmt.Errorf("message %d of conversation %d was not delivered: %w", sent.Seq, p.conversation, context.Cause(ctx))
-	}
-}
-
 func (r *round) note(h *hdrhistogram.Histogram, began time.Time) {
-	took := min(time.Since(began), longestTransfer)
+	took := time.Since(began)
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	_ = h.RecordValue(took.Microseconds()) // The value is clamped to the range.
+	recordLatency(h, took)
+}
+
+func newLatencies() *hdrhistogram.Histogram {
+	return hdrhistogram.New(1, longestTransfer.Microseconds(), 3)
+}
+
+func recordLatency(h *hdrhistogram.Histogram, took time.Duration) {
+	_ = h.RecordValue(min(took, longestTransfer).Microseconds()) // The value is clamped to the range.
 }
 
 // runParallel runs do in n goroutines and waits for them. The first error cancels their context.
@@ -322,5 +261,3 @@ func runParallel(ctx context.Context, n int, do func(ctx context.Context, i int)
 	all.Wait()
 	return context.Cause(ctx)
 }
-
-var messageSent = numberOf(&pb.MessageSent{})

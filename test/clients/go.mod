@@ -71,3 +71,5 @@ require (
 )
 
 replace kith => ../..
+
+replace kith/sdk/go => ../../sdk/go

@@ -234,6 +234,11 @@ var trials = []accessCase{
 	{"Live.Move", of(object{"seq": 1, "point": object{"latitude": 1}}), "not_found not_found not_found not_found not_found"},
 	{"Live.List", of(nil), "ok ok ok not_found not_found"},
 	{"Live.Stop", of(object{"seq": 1}), "ok ok ok ok not_found"},
+	{"Calls.Join", of(object{"call_id": 1}), "not_found not_found not_found not_found not_found"}, // The call has ended.
+	{"Calls.Get", of(nil), "ok ok ok not_found not_found"},
+	{"Calls.Signal", of(object{"call_id": 1}), "not_found not_found not_found not_found not_found"},
+	{"Calls.Stay", of(object{"call_id": 1}), "not_found not_found not_found not_found not_found"},
+	{"Calls.Leave", of(object{"call_id": 1}), "ok ok ok ok not_found"},
 	{"Places.Put", of(nil), "denied denied denied not_found not_found"}, // The group is not open.
 	{"Places.Get", of(nil), "ok ok ok ok ok"},
 	{"Places.Remove", of(nil), "ok ok denied not_found not_found"},
@@ -505,7 +510,7 @@ func TestTransports_CoverEveryConversationMethod(t *testing.T) {
 		tried[trial.method] = true
 	}
 	for name, fields := range listed {
-		httpOnly := slices.Contains([]string{"Mailbox.Send", "Inline.Query", "Sponsored.Get", "Sponsored.Record"}, name) // Their own tests check access.
+		httpOnly := slices.Contains([]string{"Mailbox.Send", "Inline.Query", "Sponsored.Get", "Sponsored.Record", "Calls.Servers", "Messages.Export", "Groups.Add"}, name) // Their own tests check access.
 		if slices.Contains(fields, "conversation_id") && !tried[name] && !httpOnly {
 			t.Errorf("%s names a conversation, and nobody tries who may call it", name)
 		}

@@ -28,6 +28,7 @@ async function followGuide(reader, server) {
   const [network, site] = [await reader.link(), await reader.link()];
   Object.assign(reader.env, small);
   reader.env.KITH_TENANTS__DEMO__POLICY__AUTH_TIMEOUT = '1m'; // For a busy machine.
+  await reader.runs(`node '${resolvePath('../../sdk/typescript/pack.mjs')}' kith-sdk.tgz`);
   for (const { name, code: written } of await codeBlocks('guide')) {
     const code = written
       .replace('kith dev --keep', server ?? '$&')
@@ -68,7 +69,10 @@ async function followGuide(reader, server) {
   );
   network.cut();
   await enters(dan, 'Message', 'offline');
+  await reads(dan, '<b>hello', 'hi', 'unanswered', 'offline');
+  await dan.reload();
   network.restore();
+  await dan.getByRole('button', { name: /^eve/ }).dispatchEvent('click');
   for (const page of [dan, eve]) await reads(page, '<b>hello', 'hi', 'unanswered', 'offline');
   assert.deepEqual(await accessibilityViolations(eve), []);
   await eve.getByRole('button', { name: 'Back' }).click();

@@ -1,10 +1,11 @@
-// What programs get from the reference: calls to copy, and OpenAPI.
+// What programs get from the reference: calls to copy, OpenAPI and the .proto files.
 
 import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
 import Ajv from 'ajv';
 import { Server } from '../../web/test/server.mjs';
 import { Fixture } from '../../web/test/fixture.mjs';
-import { address, get, resolvePath, test, defaultAddress } from './fixture.mjs';
+import { address, codeBlocks, get, resolvePath, test, defaultAddress } from './fixture.mjs';
 
 /** describes returns a function that checks JSON against a schema. It allows no field that the schema lacks. */
 function describes(text) {
@@ -51,7 +52,9 @@ test('every call to copy runs, and OpenAPI describes what it gets', async (reade
   await server.call(server.token('bob', 'phone'), 'Devices.List');
   const text = await get('/openapi.json');
   const check = describes(text);
-  const methods = Object.values(JSON.parse(text).paths).flatMap((path) => path.post ?? []); // The copy is a download, and no method.
+  const methods = Object.entries(JSON.parse(text).paths).flatMap(([path, { post }]) =>
+    path.includes('.') ? post : [],
+  );
   // Each method has a caller of its own, because some of them end an account. Each has a group with a message.
   for (const [i, m] of methods.entries()) {
     m.page = await get(m.externalDocs.url);
@@ -88,31 +91,75 @@ test('every call to copy runs, and OpenAPI describes what it gets', async (reade
       .map((m) => m.operationId);
     // The others need something first, such as a poll or an invitation.
     assert.ok(done.length > methods.length / 3, `${language}: only ${done} succeed`);
-    for (const id of ['callGroupsCreate', 'callMessagesSend', 'callMessagesHistory', 'callSignInMethods'])
+    for (const id of ['groupsCreate', 'messagesSend', 'messagesHistory', 'signInMethods'])
       assert.ok(done.includes(id), `${language}: ${id}`);
   }
 });
 
-test('a client that is generated from /openapi.json compiles, and talks to the server', async (reader) => {
-  const ann = await new Fixture().apiUser('Ann');
+test('a client that is generated from /openapi.json compiles, and sends text and an image', async (reader) => {
+  const server = await Server.start('tenants.demo.policy.end_to_end_encryption=true');
+  reader.ends.push(() => server.stop());
+  const image = await readFile(resolvePath('../../web/mockups/town.webp'), 'base64');
   await reader.hasPackages();
   await reader.adds('openapi.json', await get('/openapi.json'));
   await reader.adds(
     'main.mts',
     `
     import * as kith from './kith.mjs';
-    kith.defaults.baseUrl = 'http://${address()}';
-    kith.defaults.headers = { Authorization: 'Bearer ${ann.token}' };
-    const { conversation_id = 0 } = await kith.callGroupsCreate({ request_id: '1', name: 'Club', join_rule: 'OPEN' });
-    await kith.callMessagesSend({ conversation_id, content: { text: { text: 'Hello' } } });
-    for (const event of (await kith.callMessagesHistory({ conversation_id })).events ?? []) {
+    kith.defaults.baseUrl = 'http://127.0.0.1:${server.port}';
+    kith.defaults.headers = { Authorization: 'Bearer ${server.token('ann', 'cli')}' };
+    const { conversation_id = 0 } = await kith.groupsCreate({ request_id: '1', name: 'Club', join_rule: 'OPEN' });
+    await kith.messagesSend({ conversation_id, content: { text: { text: 'Hello' } } });
+    for (const event of (await kith.messagesHistory({ conversation_id })).events ?? []) {
       if (event.type === 'MessageSent') console.log(event.body.content?.text?.text);
     }
+
+    const asBob = { headers: { Authorization: 'Bearer ${server.token('bob', 'cli')}' } };
+    await kith.groupsJoin({ conversation_id }, {}, asBob);
+    const image = new Blob([Uint8Array.from(atob('${image}'), (c) => c.charCodeAt(0))]);
+    const equalsImage = async (file: Blob) =>
+      String(new Uint8Array(await file.arrayBuffer())) === String(new Uint8Array(await image.arrayBuffer()));
+    const { ref } = await kith.uploadFile(image, { filename: 'town.webp' });
+    const { seq } = await kith.messagesSend({ conversation_id, content: { image: { media: { ref } } } });
+    const place = { conversationId: conversation_id, seq };
+    console.log('image', await equalsImage(await kith.downloadFile(ref, place, asBob)));
+    console.log('thumbnail', (await kith.downloadFile(ref, { ...place, size: 'small' }, asBob)).size < image.size);
+    const part = await kith.downloadFile(ref, { range: 'bytes=8-11' }).catch((e) => e.data); // oazapfts throws on 206.
+    console.log('range', await part.text());
+
+    const chunk = (from: number) => image.slice(from, image.size, 'application/offset+octet-stream');
+    const partial = await kith.uploadFile(image.slice(0, 100), { uploadLength: image.size });
+    await kith.getUploadOffset(partial.ref);
+    await kith.resumeUpload(partial.ref, 100, chunk(100));
+    console.log('resumed', await equalsImage(await kith.downloadFile(partial.ref)));
+    await kith.deleteUpload(partial.ref);
+
+    const { id = '' } = await kith.encryptedFilesBegin({ bytes: image.size });
+    await kith.getEncryptedUploadOffset(id);
+    await kith.resumeEncryptedUpload(id, 0, chunk(0));
+    console.log('encrypted', await equalsImage(await kith.downloadEncryptedFile(id)));
+
     // @ts-expect-error: conversation_id is required.
-    await kith.callMessagesSend({}).catch((refusal) => console.log(refusal.data.code));`,
+    await kith.messagesSend({}).catch((refusal) => console.log(refusal.data.code));`,
   );
   const printed = await reader.runs(
     'oazapfts --optimistic openapi.json kith.mts; tsc --strict --skipLibCheck --target es2022 --module esnext --moduleResolution bundler main.mts; node main.mjs',
   );
-  assert.equal(printed, 'Hello\ninvalid\n');
+  assert.equal(printed, 'Hello\nimage true\nthumbnail true\nrange WEBP\nresumed true\nencrypted true\ninvalid\n');
+});
+
+test('the served .proto files pass buf lint, and describe what the server sends', async (reader) => {
+  const ann = await new Fixture().apiUser('Ann');
+  const { code } = (await codeBlocks('sdks')).find(({ name }) => name === 'download');
+  await reader.runs(`${code.replace(defaultAddress, address())} buf lint proto; buf format --diff --exit-code proto`);
+  const file = 'proto/kith/api/v1/messages.proto';
+  assert.equal(await get(`/docs/${file}`), await reader.runs(`cat ${file}`));
+  const reply = await reader.runs(`
+    set -o pipefail
+    echo '{"request_id": "1", "name": "Club"}' |
+      buf convert proto --type kith.api.v1.CreateGroupRequest --from -#format=json |
+      curl -fsS http://${address()}/v1/Groups.Create --data-binary @- \
+        -H 'Authorization: Bearer ${ann.token}' -H 'Content-Type: application/protobuf' |
+      buf convert proto --type kith.api.v1.CreateGroupResponse`);
+  assert.ok(JSON.parse(reply).conversationId > 0, reply);
 });

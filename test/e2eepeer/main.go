@@ -15,7 +15,7 @@ import (
 	"os"
 	"time"
 
-	"kith/gateway/client/e2ee"
+	"kith/internal/e2ee"
 )
 
 const syncEvery = 200 * time.Millisecond

@@ -8,7 +8,7 @@ import (
 	"strconv"
 
 	"kith/actors/pb"
-	"kith/gateway/client/e2ee"
+	"kith/internal/e2ee"
 )
 
 // run runs the operations on a device, and passes the others to runInChat.

@@ -162,7 +162,7 @@ func (p *pushFixture) deliver(devices []string) (all []string) {
 			report := &pb.RecordPushResultRequest{DeviceId: device, Notice: c.Notice, TokenTurn: c.TokenTurn, Seq: c.Notification.GetSeq()}
 			if n := c.Notification; n != nil {
 				text := fmt.Sprintf("%s|%s%s", n.Title, n.Body, c.Phrase)
-				if report.Outcome = pb.RecordPushResultRequest_SHOWN; n.Type != "show" {
+				if report.Outcome = pb.RecordPushResultRequest_SHOWN; n.Type == "retract" {
 					text, report.Outcome = strings.TrimSpace("back "+c.Phrase), pb.RecordPushResultRequest_RETRACTED
 				}
 				if n.Silent {

@@ -120,6 +120,7 @@ func coverageOf(t *testing.T, seed uint64) []string {
 	// Random requests rarely name a readable message or an existing folder, so these methods need a sequence.
 	sequences := map[string][]string{
 		"reminders": {"Reminders.Set"},
+		"pins":      {"Pins.Pin"},
 		"folders":   {"Folders.Create", "Folders.Update", "Folders.ChangeChats", "Folders.Move"},
 	}
 	all := slices.Clone(feature.All)

@@ -8,6 +8,9 @@ export SERVER_BINARY=$TEST_KITH_BIN # for web/test/server.mjs
 
 fail() { echo "${entry##*/}: $1" >&2; exit 1; }
 
+# skip REASON ends a suite that cannot run here. 77 is the conventional status of a skipped test.
+skip() { echo "${entry##*/}: skipped: $1" >&2; exit 77; }
+
 # require PROGRAM HINT fails unless PROGRAM is installed.
 require() { command -v "$1" >/dev/null || fail "$1 is not installed. $2"; }
 

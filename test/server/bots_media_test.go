@@ -131,7 +131,7 @@ func TestBotMedia_FetchesOnlyAllowedURLs(t *testing.T) {
 	c := newMediaChat(t, startServer(t, t.TempDir()))
 	routes := http.NewServeMux()
 	routes.HandleFunc("/small", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "%PDF-1.4") })
-	routes.HandleFunc("/large", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, strings.Repeat("a", 20<<20+1)) })
+	routes.HandleFunc("/large", func(w http.ResponseWriter, _ *http.Request) { w.Header().Set("Content-Length", fmt.Sprint(20<<20+1)) })
 	routes.Handle("/bill.pdf", http.RedirectHandler("/small", http.StatusFound))
 	routes.Handle("/loop", http.RedirectHandler("/loop", http.StatusFound))
 	site := httptest.NewServer(routes)
@@ -144,6 +144,17 @@ func TestBotMedia_FetchesOnlyAllowedURLs(t *testing.T) {
 	strict := c.s.createBot(t, cli.BotCreateCmd{Username: "strict_bot"})
 	strict.startChat("ann")
 	strict.tryCall("sendDocument", send, c.id, site.URL+"/small").Want(t, 400, "must use HTTPS")
+}
+
+func TestBotMedia_LimitsDownloadOfUnknownLength(t *testing.T) {
+	if testing.Short() {
+		t.Skip("encrypts 20 MiB")
+	}
+	t.Parallel()
+	c := newMediaChat(t, startServer(t, t.TempDir()))
+	site := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, strings.Repeat("a", 20<<20+1)) }))
+	defer site.Close()
+	c.tryCall("sendDocument", `{"chat_id":%d,"document":%q}`, c.id, site.URL).Want(t, 400, "file is too big")
 }
 
 func TestBotMedia_UserKeepsControlOfTheirFiles(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"kith/actors/pb"
-	"kith/gateway/client/e2ee"
+	"kith/internal/e2ee"
 )
 
 const encryptDirects = "tenants.demo.policy.encrypt_directs=true"

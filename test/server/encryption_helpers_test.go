@@ -17,7 +17,7 @@ import (
 
 	"kith/actors/pb"
 	"kith/gateway/client"
-	"kith/gateway/client/e2ee"
+	"kith/internal/e2ee"
 	"kith/internal/server/servertest"
 )
 

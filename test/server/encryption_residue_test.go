@@ -19,9 +19,9 @@ import (
 	"kith/actors/cluster"
 	"kith/actors/entity"
 	"kith/actors/pb"
-	"kith/gateway/client/e2ee"
 	"kith/internal/datadir"
 	"kith/internal/datadir/datadirtest"
+	"kith/internal/e2ee"
 	"kith/internal/server/servertest"
 	"kith/storage"
 )
@@ -32,8 +32,8 @@ const (
 	hiddenText, hiddenFile = "encryptedxtextq", "encryptedxfileq"
 )
 
-// startLoggingCluster starts three nodes. The first one leads, and writes a debug log to a file in logs.
-func startLoggingCluster(t *testing.T) (nodes []*testServer, logs string) {
+// startLoggingNode starts a server that writes a debug log to a file in logs.
+func startLoggingNode(t *testing.T) (s *testServer, logs string) {
 	t.Helper()
 	logs = t.TempDir()
 	file, err := os.Create(filepath.Join(logs, "kith.log"))
@@ -42,7 +42,13 @@ func startLoggingCluster(t *testing.T) (nodes []*testServer, logs string) {
 	log := slog.New(slog.NewTextHandler(file, &slog.HandlerOptions{Level: slog.LevelDebug}))
 	first, err := servertest.StartWithLog(t, servertest.Config(t, t.TempDir(), "cluster.name=a"), log)
 	must(t, err)
-	a := &testServer{first}
+	return &testServer{first}, logs
+}
+
+// startLoggingCluster starts three nodes. The first one leads, and writes a debug log to a file in logs.
+func startLoggingCluster(t *testing.T) (nodes []*testServer, logs string) {
+	t.Helper()
+	a, logs := startLoggingNode(t)
 	b, c := a.addTwoNodes(t)
 	a.makeLeader(t)
 	return []*testServer{a, b, c}, logs

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"kith/actors/pb"
-	"kith/gateway/client/e2ee"
+	"kith/internal/e2ee"
 )
 
 // startSecretPair starts a server on which ann and bob have one device each.

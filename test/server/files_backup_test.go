@@ -120,7 +120,14 @@ func TestFilesBackup_MissesNoObjectDuringDeduplication(t *testing.T) {
 		must(t, restore(backup, data))
 		again := startServer(t, data)
 		again.AwaitSettled()
-		if done, err := again.checkFiles(t, false); err != nil || done.Objects < int64(len(users)) {
+		// A consumer deletes the duplicates that were in flight, and AwaitSettled does not wait for consumers.
+		var done files.CheckResult
+		var err error
+		servertest.Eventually(t, "the duplicates are deleted", func() bool {
+			done, err = again.checkFiles(t, false)
+			return done.Unnamed.Objects == 0 || done.Missing.Objects > 0
+		})
+		if err != nil || done.Objects < int64(len(users)) {
 			t.Errorf("the backup %s has %+v", filepath.Base(backup), done)
 		}
 		again.Close(t)

@@ -4,6 +4,7 @@ import client from '../vite.config.ts';
 // The console has its own build, because it is served on a separate address and end users never load it.
 export default defineConfig({
   base: '/console/',
+  resolve: client.resolve,
   oxc: client.oxc,
   build: { ...client.build, manifest: false, rollupOptions: {} },
 });

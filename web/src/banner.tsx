@@ -25,7 +25,7 @@ export function StatusBanner() {
   }, [connected.value]);
   if (!long.value || connected.value)
     return droppedCount.value ? <Lazy load={() => import('./outbox-warning.tsx')} what="OutboxWarning" quiet /> : null;
-  const waiting = outbox.value.filter((s) => makesMessage(s) && !s.refused).length;
+  const waiting = outbox.value.filter((s) => makesMessage(s) && !s.error).length;
   return (
     <p class="strip" role="status">
       <Icon name="clock" small />

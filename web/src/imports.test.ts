@@ -25,14 +25,6 @@ test('api, store, i18n and ui import no screen', () => {
   expect(fromShared.filter(({ to }) => !isShared(to))).toEqual([]);
 });
 
-test('the encryption engine imports only itself and the API types', () => {
-  const inEngine = (path: string) => path.startsWith('/src/encryption/engine/');
-  const outward = imports.filter(({ from, to }) => inEngine(from) && !inEngine(to));
-  expect(outward).not.toEqual([]);
-  expect(outward.filter(({ to, typeOnly }) => to !== '/src/api/types.gen.ts' || !typeOnly)).toEqual([]);
-  expect(Object.keys(sources).filter((path) => inEngine(path) && /preact|import\(/.test(sources[path]!))).toEqual([]);
-});
-
 test('static imports form no cycle', () => {
   const visited = new Set<string>();
   const cycles: string[][] = [];

@@ -6,11 +6,12 @@ import { useEffect } from 'preact/hooks';
 import './ui/kith.css';
 import './accounts/state.ts';
 import { closeCode, connected } from './api/socket.ts';
-import { adoptSession, replacesSession, session, consumeSignInLink } from './api/session.ts';
+import { adoptSession, inPortal, replacesSession, session, consumeSignInLink } from './api/session.ts';
+import { callsLoaded } from './calls/entry.ts';
 import { staffRoles, unreadCases } from './cases/state.ts';
 import { reminderDue } from './catchup/entry.ts';
 import { startDiagnostics } from './diagnostics/entry.ts';
-import { startEncryption } from './encryption/routing.ts';
+import { startEncryption } from './encryption/start.ts';
 import { ignoreImeKeys } from './ui/ime.ts';
 import { handleShortcut } from './shortcuts.ts';
 import { Chats } from './dialogs/list.tsx';
@@ -55,6 +56,7 @@ function App() {
   return (
     <>
       <StatusBanner />
+      {callsLoaded.value && <Lazy load={() => import('./calls/ui/host.tsx')} what="CallHost" quiet />}
       {ownSanctions.value[0] && <Lazy load={() => import('./sanctions/notice.tsx')} what="SanctionNotice" quiet />}
       {ownShares.value.live?.length ? (
         <Lazy load={() => import('./location/banner.tsx')} what="LiveBanner" quiet />
@@ -244,6 +246,7 @@ async function followLink(back?: string): Promise<boolean> {
 
 async function begin() {
   await setLanguage(preferredLanguage());
+  if (inPortal) return (await import('./portal/entry.ts')).startPortal();
   const linked = location.hash.length > 2;
   const signedIn = await followLink();
   const who = session();
@@ -256,7 +259,7 @@ async function begin() {
 
 ignoreImeKeys();
 listenForLongPress();
-addEventListener('keydown', handleShortcut);
+if (!inPortal) addEventListener('keydown', handleShortcut);
 addEventListener('hashchange', async (event) => {
   closeMenu();
   if (await followLink(new URL(event.oldURL).hash)) location.reload(); // A sign-in link was opened in the running app.
@@ -265,4 +268,4 @@ globalThis.navigation?.addEventListener('navigate', (event) => {
   if (event.navigationType === 'traverse') closeSheet();
 });
 void begin();
-if (import.meta.env.PROD && 'serviceWorker' in navigator) void import('./offline.ts');
+if (import.meta.env.PROD && !inPortal && 'serviceWorker' in navigator) void import('./offline.ts');

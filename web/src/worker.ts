@@ -35,8 +35,8 @@ async function fill() {
     files.flatMap((f) => [f.file, ...(f.css ?? []), ...(f.assets ?? [])]).filter((name) => name.startsWith('assets/')),
   );
   const cache = await caches.open(place);
-  // These files are large, and only location features and encryption need them. They are cached on first use.
-  const wanted = [...names].filter((name) => !/^assets\/(h3-js|towns)|\.wasm$/.test(name));
+  // Only locations, encryption, larger calls and the developer portal need these files. They are cached on first use.
+  const wanted = [...names].filter((name) => !/^assets\/(h3-js|towns|sfu|livekit|portal)|\.wasm$/.test(name));
   await cache.addAll([page, ...wanted.map((name) => `/${name}`)]);
   for (const old of await cache.keys()) {
     const { pathname } = new URL(old.url);

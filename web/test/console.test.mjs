@@ -131,6 +131,7 @@ inConsole('each page of the console has no barriers, and its curl works', async 
     audit: 'user.list',
     configuration: '(not shown)',
     encryption: '1 available, 1 required',
+    calls: 'Relay traffic',
   };
   for (const [i, [path, text]] of Object.entries(pages).entries()) {
     await page.emulateMedia({ colorScheme: i % 2 ? 'dark' : 'light' });
@@ -193,6 +194,10 @@ inConsole('the console creates, changes, suspends and deletes a tenant', async (
   await page.getByRole('searchbox').pressSequentially('ac');
   await until(['acme'], () => page.getByRole('rowheader').allTextContents());
   await page.follows('acme');
+  await page
+    .getByRole('row')
+    .filter({ hasText: /^Users1No limit$/ })
+    .waitFor();
 
   await page.presses('Edit settings');
   await dialog.getByLabel('New setting').fill('policy.edit_window');
@@ -225,4 +230,23 @@ inConsole('the console creates, changes, suspends and deletes a tenant', async (
   await page.presses('Delete', dialog);
   await page.sees('1 in total');
   await assert.rejects(createUser(second));
+});
+
+inConsole('the console checks that the call relay is reachable', async ({ page }) => {
+  const seesRow = (hasText) => page.getByRole('row').filter({ hasText }).waitFor();
+  await page.follows('Calls');
+  await seesRow(/UDP.*Reachable/);
+  await seesRow(/TCP.*Reachable/);
+  await page.sees('This is a local or private address');
+
+  await page.route('**/admin/calls', async (route) => {
+    const status = await (await route.fetch({ headers: await route.request().allHeaders() })).json();
+    const relay = status.ice_servers.find((s) => s.credential);
+    relay.credential = 'wrong';
+    relay.urls = relay.urls.map((url) => url.replace(/:\d+\?transport=tcp/, ':1025?transport=tcp'));
+    await route.fulfill({ json: status });
+  });
+  await page.presses('Check again');
+  await seesRow(/UDP.*Rejected/);
+  await seesRow(/TCP.*Unreachable/);
 });

@@ -238,6 +238,7 @@ browserTest(
     await opens(ann, talk);
     await ann.writes('one');
     await has(ann, talk, 'one');
+    await assert.rejects(engine(ann, 'callDevice', talk, bob.id, inserted.address), /peer_has_no_device/);
     const envelopes = (await server.requests('Mailbox.Send')).flatMap((request) => request.envelopes);
     assert.deepEqual(
       envelopes.map((envelope) => envelope.address),

@@ -86,16 +86,17 @@ export class FakePushService {
     );
   }
 
-  /** click clicks the only notification. Browsers let only a real click focus a tab, so that is not tested. */
-  click() {
-    return this.worker.evaluate(async () => {
+  /** click clicks the only notification, or its button with a label. Browsers let only a real click focus a tab, so that is not tested. */
+  click(label) {
+    return this.worker.evaluate(async (label) => {
       const [notification] = await registration.getNotifications();
+      const action = label && notification.actions.find((a) => a.title === label).action;
       dispatchEvent(
-        Object.assign(new NotificationEvent('notificationclick', { notification }), {
+        Object.assign(new NotificationEvent('notificationclick', { notification, action }), {
           waitUntil: (done) => done.catch(() => {}),
         }),
       );
-    });
+    }, label);
   }
 
   async stop() {

@@ -36,10 +36,16 @@ const disabledFeatures = [
 
 const which = (program) => spawnSync('which', [program], { encoding: 'utf8' }).stdout.trim();
 
-function launch(executablePath, flags = []) {
+/** launch starts a Chromium with a fake microphone and camera. */
+export function launch(executablePath, flags = [], env = process.env) {
   assert.ok(executablePath, 'chromium is not installed');
-  const args = ['--use-fake-device-for-media-stream', '--disable-gpu', `--disable-features=${disabledFeatures}`];
-  return chromium.launch({ executablePath, args: [...args, ...flags], chromiumSandbox: false }); // Containers often forbid the sandbox.
+  const args = [
+    '--use-fake-device-for-media-stream',
+    '--auto-accept-this-tab-capture',
+    '--disable-gpu',
+    `--disable-features=${disabledFeatures}`,
+  ];
+  return chromium.launch({ executablePath, env, args: [...args, ...flags], chromiumSandbox: false }); // Containers often forbid the sandbox.
 }
 
 /** The headless shell always denies notifications and the microphone, so it can test neither granting nor denying them. */

@@ -83,6 +83,32 @@ browserTest(
   },
 );
 
+browserTest('a call is pushed with the tab closed, and its notification answers or declines it', async (fixture) => {
+  const { ann, bob, talk, pushes } = await notified(fixture);
+  await ann.context.grantPermissions(['microphone']);
+  const state = async () =>
+    (await bob.call('Calls.Get', { conversation_id: talk })).call?.participants.find((p) => p.user_id === ann.id).state;
+  const ring = async () => {
+    const { call } = await bob.call('Calls.Join', { conversation_id: talk });
+    await until(['Bob: Incoming voice call'], () => pushes.shown());
+    return { conversation_id: talk, call_id: call.call_id };
+  };
+  await closesTab(ann);
+  await ann.call('Calls.Leave', { ...(await ring()), reason: 'DECLINE' }); // On another device.
+  await until([], () => pushes.shown());
+
+  await ring();
+  await ann.opensApp();
+  await pushes.click('Decline');
+  await until(undefined, state);
+
+  await closesTab(ann);
+  await ring();
+  await pushes.click('Answer');
+  await ann.opensApp(); // Only a real click lets the worker open a tab.
+  await until('JOINED', state);
+});
+
 browserTest('a browser that blocks notifications, or has none, is told so', async (fixture) => {
   const ann = await fixture.person('Ann', { permissions: [] }); // All others are denied.
   await toSettings(ann);

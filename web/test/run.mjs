@@ -7,16 +7,20 @@ import { shared } from './fixture.mjs';
 // The slowest files come first, so that no long test runs alone at the end.
 import './demo.test.mjs';
 import './cluster.test.mjs';
+import './calls.test.mjs';
 import './history.test.mjs';
 import './budget.test.mjs';
 import './accounts.test.mjs';
 import './service-messages.test.mjs';
 import './first-use.test.mjs';
+import './portal.test.mjs';
 import './premium.test.mjs';
 import './console.test.mjs';
 import './files.test.mjs';
 import './encryption.test.mjs';
+import './sdk-encryption.test.mjs';
 import './encryption-screens.test.mjs';
+import './calls-verification.test.mjs';
 import './location.test.mjs';
 import './map.test.mjs';
 import './tribes.test.mjs';
@@ -30,6 +34,7 @@ import './formatting.test.mjs';
 import './drafts.test.mjs';
 import './data.test.mjs';
 import './bots.test.mjs';
+import './call-screens.test.mjs';
 import './cards.test.mjs';
 import './chats.test.mjs';
 import './folders.test.mjs';
@@ -61,8 +66,16 @@ import './nearby.test.mjs';
 const concurrency = Number(process.env.CONCURRENCY || 5);
 const tests = selectTier(browserTests, process.env.TIER);
 
-describe('the web client', { concurrency }, () => {
+/** Real-time media does not slow down on a busy machine: it stalls, and starves the other tests. */
+const isCall = (test) => /^calls?\b/.test(test.name);
+
+function register(selected) {
+  for (const { name, run } of tests.filter(selected)) it(name, { timeout: 360_000 }, run);
+}
+
+describe('the web client', { concurrency: 1 }, () => {
   before(() => shared.start({ preferShell: true }));
   after(() => shared.stop());
-  for (const { name, run } of tests) it(name, { timeout: 360_000 }, run);
+  describe('in parallel', { concurrency }, () => register((test) => !isCall(test)));
+  describe('serially', { concurrency: 1 }, () => register(isCall));
 });

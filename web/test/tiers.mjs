@@ -9,6 +9,7 @@ const smokeTests = {
   albums: 'two people fill an album',
   assistant: 'somebody agrees, lets an assistant read a chat',
   bots: 'bots: a user creates a bot',
+  calls: 'calls: a relayed video call',
   cases: 'cases: a moderator clears the queue',
   catchup: 'what was missed is quoted with its reasons',
   console: 'in the console an operator',

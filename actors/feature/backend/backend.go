@@ -18,6 +18,7 @@ var Feature = entity.Feature{Name: "backend", Parts: []entity.Part{
 	entity.Command(suspend),
 	entity.Command(reinstate),
 	entity.Command(actAs),
+	entity.Command(setMetadata),
 
 	entity.Command(createKey),
 	entity.Command(revokeKey),
@@ -46,7 +47,10 @@ func get(v *entity.View, req *pb.GetUserRequest) (*pb.GetUserResponse, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &pb.GetUserResponse{CreatedAt: account.CreatedAt, Online: v.Online(), SuspendedFor: account.SuspendedFor}, nil
+	return &pb.GetUserResponse{
+		FirstName: user.Profiles.Edit(v).FirstName, Metadata: metadata.Edit(v).Attributes,
+		CreatedAt: account.CreatedAt, Online: v.Online(), SuspendedFor: account.SuspendedFor,
+	}, nil
 }
 
 func suspend(tx *entity.Tx, req *pb.SuspendUserRequest) (*pb.SuspendUserResponse, error) {

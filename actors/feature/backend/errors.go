@@ -4,6 +4,8 @@ import "kith/actors/entity"
 
 // Errors that clients can receive.
 var (
+	errUserMetadataTooLarge = entity.DefineError(entity.TooLarge, "user_metadata_too_large",
+		"a user's metadata can be at most {limit} bytes")
 	errInvalidServerKeyName = entity.DefineError(entity.Invalid, "invalid_server_key_name",
 		"a key name must be 1 to {max} bytes long and contain no spaces")
 	errServerKeyNameTaken = entity.DefineError(entity.Conflict, "server_key_name_taken",

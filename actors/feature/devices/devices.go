@@ -66,11 +66,28 @@ func register(tx *entity.Tx, req *pb.ConnectDeviceRequest) (*pb.ConnectDeviceRes
 	if err := user.ValidateDevice(req.Model, req.Os, req.Sdk, req.App, req.NetworkType, req.Carrier); err != nil {
 		return nil, err
 	}
+	if !hasConnectedToday(tx) {
+		tx.CountActiveUser()
+	}
 	extra, err := evictForDevice(tx, req.Os)
 	if err != nil {
 		return nil, err
 	}
 	return &pb.ConnectDeviceResponse{UserCreated: user.SignUp(tx), DeviceAdded: storeDevice(tx, req, extra), Required: user.Required(tx).Proto(), Limited: user.IsLimited(tx)}, nil
+}
+
+// hasConnectedToday reports whether any of the user's devices has connected since midnight UTC.
+func hasConnectedToday(tx *entity.Tx) bool {
+	midnight := tx.Now().Truncate(day).UnixMilli()
+	if own, _ := user.Devices.Get(tx, pb.DeviceKey{Device: tx.Caller().Device}); own.GetConnectedAt() >= midnight {
+		return true // A reconnect needs no scan.
+	}
+	for _, d := range user.Devices.Scan(tx, nil) {
+		if d.ConnectedAt >= midnight {
+			return true
+		}
+	}
+	return false
 }
 
 func requirements(v *entity.View, _ *pb.RequirementsRequest) (*pb.RequirementsResponse, error) {

@@ -38,6 +38,7 @@ var Feature = entity.Feature{Name: "directs", Parts: []entity.Part{
 	entity.Before(requiresAccepted[*pb.RevokeRequest]),
 	entity.Before(acceptsRequest[*pb.SetAutoDeleteRequest]),
 	entity.Before(acceptsRequest[*pb.SetProtectedRequest]),
+	entity.Before(acceptsRequest[*pb.JoinCallRequest]),
 
 	entity.After(onAgeChanged),
 	entity.Command(review),

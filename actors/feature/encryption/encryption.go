@@ -95,11 +95,8 @@ func onMessageSent(tx *entity.Tx, message *pb.MessageSent) error {
 	if !conversation.Of(tx).GetEncrypted() {
 		return nil
 	}
-	if message.Content.GetEncrypted() == nil || message.System {
+	if message.Content.GetEncrypted() == nil && message.Content.GetCall() == nil || message.System {
 		return conversation.ErrEncryptedChatUnsupported
-	}
-	if conversation.IsQuiet(message) {
-		conversation.MarkQuiet(tx)
 	}
 	ensureTimer(tx)
 	return nil

@@ -119,7 +119,7 @@ func eraseBatch(tx *entity.Tx, batch []*entity.Event) (more bool) {
 		return false
 	}
 	for _, e := range batch {
-		if sent := e.Body.(*pb.MessageSent); !sent.Revoked {
+		if sent := e.Body.(*pb.MessageSent); sent.Content.GetEncrypted() != nil {
 			sent = sent.CloneVT()
 			sent.Content.GetEncrypted().Ciphertext = ""
 			tx.Rewrite(e.Seq, sent)

@@ -39,6 +39,7 @@ var Feature = entity.Feature{Name: "files", Parts: []entity.Part{
 	entity.Query(list),
 	entity.Command(deleteOwn),
 	entity.Query(describe),
+	entity.Query(describeForApp),
 	entity.Command(use),
 	entity.Command(expire),
 	entity.OnChange(conversation.FileTTL, pb.Kind_USER, onTTLChanged),

@@ -54,6 +54,7 @@ func requireVisibleAt(v *entity.View, at *pb.FilePlace, owner uint64) (name stri
 	case at.ConversationId != 0:
 		carried, err := entity.Ask[*pb.CheckAttachmentResponse](v, &pb.CheckAttachmentRequest{ConversationId: at.ConversationId, Seq: at.Seq, Ref: at.Ref})
 		return carried.GetName(), err
+	case v.Caller().IsApp() && !v.Caller().IsTenant() && conversation.BackendReadsMessages.Of(v): // Only acting as a user requires the read scope.
 	case owner != v.Self().ID && conversation.FindSticker(v, at.Ref) == nil:
 		return "", errFileNotFound
 	}

@@ -176,6 +176,10 @@ func describe(v *entity.View, req *pb.DescribeFilesRequest) (*pb.DescribeFilesRe
 	return resp, nil
 }
 
+func describeForApp(v *entity.View, req *pb.DescribeAppFilesRequest) (*pb.DescribeFilesResponse, error) {
+	return describe(v, &pb.DescribeFilesRequest{Refs: req.Refs})
+}
+
 // usable returns the user's file for ref, or an error if it cannot be used in a message or profile.
 func usable(v entity.Viewer, ref string) (id uint64, f *pb.OwnFile, err error) {
 	switch id, f, err = own(v, ref); {

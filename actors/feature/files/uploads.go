@@ -49,7 +49,7 @@ func admit(tx *entity.Tx, space *pb.FileSpace, f *pb.OwnFile) error {
 		return err
 	case len(f.ClaimedMime) > maxMimeBytes || !utf8.ValidString(f.ClaimedMime):
 		return entity.ErrFieldInvalid.With("mime", "must be a valid media type")
-	case space.Bytes+weight(f) > uint64(user.Limit(tx, quotaBytes)):
+	case space.Bytes+weight(f) > uint64(user.Limit(tx, quotaBytes)) && !usesTenantQuota(tx):
 		return errFileQuotaExceeded.With(user.Limit(tx, quotaBytes) / mib)
 	case int(space.Uploads) >= maxUploads.Of(tx):
 		return errTooManyUploads.With(maxUploads.Of(tx))
@@ -59,6 +59,10 @@ func admit(tx *entity.Tx, space *pb.FileSpace, f *pb.OwnFile) error {
 	}
 	return requireTenantCapacity(tx, f.Length)
 }
+
+// usesTenantQuota reports whether tenant_file_bytes replaces the caller's own quota, because the caller
+// uploads for the whole app.
+func usesTenantQuota(v entity.Viewer) bool { return v.Caller().IsApp() && tenantBytes.Of(v) > 0 }
 
 // validateSize checks the size of a new upload against max_file_bytes.
 func validateSize(bytes uint64, limit int) error {

@@ -27,6 +27,8 @@ var Feature = entity.Feature{Name: "friends", Parts: []entity.Part{
 	entity.Command(remove),
 	entity.Command(expireRequest),
 	entity.Command(tag),
+	entity.Command(add),
+	entity.Query(check),
 	entity.After(onPersonBlocked),
 	entity.After(onPersonUnblocked),
 	entity.After(onAgeChanged),

@@ -8,8 +8,8 @@ import (
 	"kith/actors/pb"
 )
 
-// Removing a user also bans them. The ban lasts until it expires, or until a moderator lifts it or invites
-// the user again. Users who leave voluntarily are not banned.
+// Removing a user also bans them by default. The ban lasts until it expires, or until a moderator lifts it or
+// invites the user again. Users who leave voluntarily are not banned.
 
 func banKey(v entity.Viewer, user string) pb.BanKey {
 	return pb.BanKey{User: entity.UserNumber(v.Self().Tenant, user)}
@@ -39,6 +39,9 @@ func remove(tx *entity.Tx, req *pb.RemoveRequest) (*pb.RemoveResponse, error) {
 		return nil, err
 	}
 	them, there := conversation.Member(tx, req.UserId)
+	if req.NoBan && !there {
+		return nil, errGroupMemberNotFound
+	}
 	old, _ := conversation.Bans.Get(tx, banKey(tx, req.UserId))
 	known := endRequestsOf(tx, req.UserId) || them != nil || old != nil && old.UserId == req.UserId
 	switch invited := endInvitation(tx, req.UserId); {
@@ -55,7 +58,7 @@ func remove(tx *entity.Tx, req *pb.RemoveRequest) (*pb.RemoveResponse, error) {
 	case conversation.Of(tx).JoinRule == pb.JoinRule_OPEN && conversation.ModeratesParentTribe(tx, req.UserId):
 		return nil, errCannotRemoveTribeModerator
 	}
-	if until := endOfSanction(tx, req.Until); old == nil || old.Until != until {
+	if until := endOfSanction(tx, req.Until); !req.NoBan && (old == nil || old.Until != until) {
 		ban(tx, &pb.Ban{UserId: req.UserId, By: me.Number, At: tx.Now().UnixMilli(), Until: until})
 	}
 	if there {

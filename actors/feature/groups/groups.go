@@ -5,7 +5,8 @@
 // links.go implement the ways to join. members.go, roles.go and cards.go manage members, custom roles and
 // titles. bans.go, restrictions.go and admin_log.go implement moderation. minors.go rechecks memberships
 // after an age correction. photo.go changes the photo, and activity.go lists the changes that clients show
-// between messages. public.go makes chats public. bots.go serves moderator bots.
+// between messages. public.go makes chats public. bots.go serves moderator bots, and backend.go serves
+// server keys.
 package groups
 
 import (
@@ -38,6 +39,8 @@ var Feature = entity.Feature{Name: "groups", Parts: []entity.Part{
 	entity.Command(inviteAll),
 	entity.Query(membersToInvite),
 	entity.Command(join),
+	entity.Command(add),
+	entity.Query(joined),
 
 	entity.Query(mayAdd),
 	entity.Command(invited),
@@ -109,7 +112,7 @@ var Feature = entity.Feature{Name: "groups", Parts: []entity.Part{
 		"join_rule": {"OPEN", "OPEN", "OPEN", "INVITED", "BY_REQUEST"}, // Mostly open, so that simulated users can join.
 		"link":      {""}, "role_id": {"1", "2"}, "give": {"1", "2"}, "take": {"1", "2"}, "link_id": {"1", "2"}, "key": {"a", "b"},
 		"max_uses": {"0", "1"}, "slow_mode_seconds": {"0", "0", "1"}, "withheld": {"SEND_IMAGES", "REACT"}, "photo": {""},
-		"encrypted": {"false"},
+		"encrypted": {"false"}, "add_directly": {"false"}, "max_members": {"0", "0", "50"}, "no_ban": {"false", "false", "true"},
 	},
 }}
 
@@ -132,9 +135,12 @@ func create(tx *entity.Tx, req *pb.CreateGroupRequest) (*pb.CreateGroupResponse,
 	}
 	info := &pb.Conversation{
 		Type: pb.Conversation_GROUP, CreatedAt: tx.Now().UnixMilli(),
-		Name: req.Name, Announcement: req.Announcement,
+		Name: req.Name, Announcement: req.Announcement, MaxMembers: req.MaxMembers,
 		Permissions:   &pb.Permissions{Send: pb.Role_MEMBER, Invite: pb.Role_MEMBER, ChangeInfo: pb.Role_ADMIN, Pin: pb.Role_ADMIN},
 		HistoryHidden: req.HistoryHidden || req.Encrypted, JoinRule: pb.JoinRule_INVITED, Encrypted: req.Encrypted,
+	}
+	if req.AddDirectly && tx.Caller().Key() == "" {
+		return nil, entity.ErrFieldInvalid.With("add_directly", "requires a server key")
 	}
 	if req.Encrypted && !user.Encryption.Of(tx) {
 		return nil, user.ErrEncryptionDisabled
@@ -153,9 +159,17 @@ func create(tx *entity.Tx, req *pb.CreateGroupRequest) (*pb.CreateGroupResponse,
 	if err := conversation.SetPhoto(tx, req.Photo); err != nil {
 		return nil, err
 	}
+	if _, err := conversation.UpdateDetails(tx, req.Details); err != nil {
+		return nil, err
+	}
 	resp := &pb.CreateGroupResponse{ConversationId: tx.Self().ID}
 	if len(req.UserIds) == 0 {
 		return resp, nil
+	}
+	if req.AddDirectly {
+		added, err := addDirectly(tx, req.UserIds)
+		resp.UserIds = added
+		return resp, err
 	}
 	willing, err := filterAddable(tx, req.UserIds, 0)
 	if err != nil {
@@ -180,6 +194,10 @@ func get(v *entity.View, req *pb.GetGroupRequest) (*pb.GetGroupResponse, error) 
 		JoinRule: info.JoinRule, CreatedAt: info.CreatedAt, Role: me.Role, Username: info.Username, SlowModeSeconds: info.SlowModeSeconds,
 		Type: info.Type, Signatures: info.Signatures, Large: info.Large, TribeId: info.ParentId, Encrypted: info.Encrypted,
 		Me: cardOf(v, me, true), OriginalsKeptMs: conversation.OriginalsRetention(v).Milliseconds(),
+		Details: conversation.Details(v), MaxMembers: info.MaxMembers,
+	}
+	if v.Caller().IsTenant() {
+		resp.OwnerId, resp.MaxMembers = ownerOf(v), uint32(memberLimit(v))
 	}
 	for _, role := range info.Roles {
 		resp.Roles = append(resp.Roles, role.CloneVT())
@@ -217,12 +235,13 @@ func change(tx *entity.Tx, req *pb.ChangeGroupRequest) (*pb.ChangeGroupResponse,
 	if err != nil {
 		return nil, err
 	}
-	if req.Name != nil || req.Photo != nil || req.Announcement != nil {
+	if req.Name != nil || req.Photo != nil || req.Announcement != nil || req.Details != nil {
 		if err := cmp.Or(conversation.RequireRight(tx, me, pb.Right_CHANGE_INFO), conversation.RequireNameRights(tx, me, req.GetName(), req.GetAnnouncement())); err != nil {
 			return nil, err
 		}
 	}
-	if req.Permissions != nil || req.WithholdNothing || req.HistoryHidden != nil || req.SlowModeSeconds != nil || req.JoinRule != pb.JoinRule_JOIN_RULE_UNSPECIFIED {
+	if req.Permissions != nil || req.WithholdNothing || req.HistoryHidden != nil || req.SlowModeSeconds != nil || req.MaxMembers != nil ||
+		req.JoinRule != pb.JoinRule_JOIN_RULE_UNSPECIFIED {
 		if err := conversation.RequireRight(tx, me, pb.Right_CHANGE_SETTINGS); err != nil {
 			return nil, err
 		}
@@ -243,7 +262,11 @@ func change(tx *entity.Tx, req *pb.ChangeGroupRequest) (*pb.ChangeGroupResponse,
 	if err := conversation.RequirePermissionChange(tx, me, info.Permissions); err != nil {
 		return nil, err
 	}
-	if proto.Equal(old, info) {
+	detailsChanged, err := conversation.UpdateDetails(tx, req.Details)
+	if err != nil {
+		return nil, err
+	}
+	if !detailsChanged && proto.Equal(old, info) {
 		return &pb.ChangeGroupResponse{}, nil
 	}
 	saveSettings(tx, old, info)
@@ -257,6 +280,7 @@ func saveSettings(tx *entity.Tx, old, info *pb.Conversation) {
 	seq := tx.Emit(&pb.GroupChanged{
 		Name: info.Name, Announcement: info.Announcement, Permissions: info.Permissions.CloneVT(),
 		HistoryHidden: info.HistoryHidden, JoinRule: info.JoinRule, Username: info.Username, SlowModeSeconds: info.SlowModeSeconds,
+		Details: conversation.Details(tx), MaxMembers: info.MaxMembers,
 	})
 	if info.Name != old.Name {
 		conversation.RecordActivity(tx, seq, pb.GroupActivity_RENAMED, tx.Caller().User)
@@ -279,6 +303,9 @@ func apply(info *pb.Conversation, req *pb.ChangeGroupRequest) {
 	}
 	if req.SlowModeSeconds != nil {
 		info.SlowModeSeconds = *req.SlowModeSeconds
+	}
+	if req.MaxMembers != nil {
+		info.MaxMembers = *req.MaxMembers
 	}
 	if req.WithholdNothing {
 		info.Permissions.Withheld = nil

@@ -223,6 +223,9 @@ func mayAdd(v *entity.View, req *pb.MayAddRequest) (*pb.MayAddResponse, error) {
 	if v.Policy().Assistant(req.UserId) != nil {
 		return &pb.MayAddResponse{Yes: true}, nil
 	}
+	if req.OwnerId != "" {
+		return mayAddDirectly(v, req)
+	}
 	if account, _ := user.Accounts.Get(v); account.GetUserId() != req.UserId {
 		return &pb.MayAddResponse{}, nil // A missing user looks the same as one who does not allow it.
 	}

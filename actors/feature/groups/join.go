@@ -187,17 +187,25 @@ func admit(tx *entity.Tx, w joinMethod, users ...string) error {
 }
 
 func requireRoom(tx *entity.Tx, more int) error {
-	info := conversation.Of(tx)
-	most := maxGroupMembers.Of(tx)
-	if info.GetType() == pb.Conversation_CHANNEL {
-		most = maxSubscribers.Of(tx)
-	} else if info.GetEncrypted() {
-		most = min(most, conversation.MaxEncryptedMembers)
-	}
-	if int(info.GetMembers())+more > most {
+	if most := memberLimit(tx); int(conversation.Of(tx).GetMembers())+more > most {
 		return errTooManyMembers.With(most)
 	}
 	return nil
+}
+
+// memberLimit returns the lowest limit on members that applies to the conversation.
+func memberLimit(v entity.Viewer) int {
+	info := conversation.Of(v)
+	most := maxGroupMembers.Of(v)
+	if info.GetType() == pb.Conversation_CHANNEL {
+		most = maxSubscribers.Of(v)
+	} else if info.GetEncrypted() {
+		most = min(most, conversation.MaxEncryptedMembers)
+	}
+	if own := int(info.GetMaxMembers()); own != 0 {
+		most = min(most, own)
+	}
+	return most
 }
 
 // join admits the caller if the conversation is open, or if they have an invitation or an invite link.

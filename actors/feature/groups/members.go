@@ -19,6 +19,9 @@ func members(v *entity.View, req *pb.GroupMembersRequest) (*pb.GroupMembersRespo
 	if err != nil {
 		return nil, err
 	}
+	if v.Caller().IsTenant() {
+		limit = max(limit, int(min(req.Limit, maxTenantMembersPage)))
+	}
 	resp := &pb.GroupMembersResponse{}
 	last, moderator := uint64(0), seesSanctions(v, me)
 	for user := range listed(v, me, req.Admins, after) {
@@ -103,7 +106,7 @@ func setRole(tx *entity.Tx, req *pb.SetRoleRequest) (*pb.SetRoleResponse, error)
 		return nil, entity.ErrFieldInvalid.With("role", "must be MEMBER, ADMIN or OWNER")
 	case them.Role == req.Role:
 		return &pb.SetRoleResponse{}, nil
-	case req.UserId == me.UserId && !stepsDown:
+	case them.Role == pb.Role_OWNER:
 		return nil, errOwnerCannotStepDown
 	case req.Role == pb.Role_OWNER && entity.IsBot(them.UserId),
 		req.Role > them.Role && (entity.IsAssistant(them.UserId) || !mayPromote(tx, them)):
@@ -118,9 +121,10 @@ func setRole(tx *entity.Tx, req *pb.SetRoleRequest) (*pb.SetRoleResponse, error)
 			mine = pb.Role_MEMBER
 		}
 	}
+	owner := ownerOf(tx)
 	appoint(tx, req.UserId, req.Role)
 	if req.Role == pb.Role_OWNER {
-		appoint(tx, me.UserId, mine)
+		appoint(tx, owner, mine)
 	}
 	if conversation.HidesMembers(tx) { // AdminsChanged has no user ID, because a demoted admin is hidden again.
 		tx.Emit(&pb.AdminsChanged{})

@@ -16,6 +16,9 @@ const (
 	maxSanction = 366 * 24 * time.Hour
 )
 
+// maxTenantSanction keeps the end of a sanction within the range of timers.
+const maxTenantSanction = 100 * maxSanction
+
 func restrict(tx *entity.Tx, req *pb.RestrictMemberRequest) (*pb.RestrictMemberResponse, error) {
 	me, err := requireRight(tx, pb.Right_RESTRICT)
 	if err != nil {
@@ -54,8 +57,12 @@ func restrict(tx *entity.Tx, req *pb.RestrictMemberRequest) (*pb.RestrictMemberR
 	return &pb.RestrictMemberResponse{}, nil
 }
 
-// endOfSanction returns until if it is within the allowed range, and 0 (permanent) otherwise.
+// endOfSanction returns until if it is within the allowed range, and 0 (permanent) otherwise. For the
+// tenant, whose clock is trusted, the range is from now to maxTenantSanction.
 func endOfSanction(tx *entity.Tx, until int64) int64 {
+	if tx.Caller().IsTenant() && until > 0 && until <= tx.Now().Add(maxTenantSanction).UnixMilli() {
+		return max(until, tx.Now().UnixMilli())
+	}
 	if until < tx.Now().Add(minSanction).UnixMilli() || until > tx.Now().Add(maxSanction).UnixMilli() {
 		return 0
 	}
@@ -101,7 +108,7 @@ func ended(v entity.Viewer, until int64) bool { return until != 0 && until <= v.
 
 // onMessageSent enforces content rights. It is a hook so that it covers messages from every feature.
 func onMessageSent(tx *entity.Tx, message *pb.MessageSent) error {
-	if err := conversation.RequireContent(tx, message.Content); err != nil || conversation.IsQuiet(message) {
+	if err := conversation.RequireContent(tx, message.Content); err != nil || conversation.IsQuiet(message) || message.Content.GetCall() != nil {
 		return err
 	}
 	return conversation.EnforceSlowMode(tx)

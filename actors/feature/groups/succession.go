@@ -30,6 +30,9 @@ func beforeForgetPerson(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 		return nil
 	}
 	reviewInvitations(tx, erased)
+	if info.Members == 1 {
+		conversation.DeleteDetails(tx)
+	}
 	goesOn := transferOwnership(tx, erased)
 	if (!goesOn || info.Members == 1) && info.Type == pb.Conversation_CHANNEL && conversation.EraseMessages.Of(tx) {
 		// Delete all posts: unsigned posts cannot be attributed to the user, and no admin remains to

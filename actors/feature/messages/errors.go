@@ -4,6 +4,8 @@ import "kith/actors/entity"
 
 // Errors that clients can receive.
 var (
+	errMessageExportDisabled = entity.DefineError(entity.Denied, "message_export_disabled",
+		"this app's backend cannot read messages; turn on backend_reads_messages")
 	errDailyForwardLimitReached = entity.DefineError(entity.TooLarge, "daily_forward_limit_reached",
 		"you have forwarded too many messages today; try again tomorrow")
 	errTooManyForwardedMessages = entity.DefineError(entity.TooLarge, "too_many_forwarded_messages",

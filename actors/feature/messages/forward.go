@@ -72,16 +72,21 @@ func forward(tx *entity.Tx, req *pb.ForwardRequest) (*pb.ForwardResponse, error)
 	}
 	resp, named := &pb.ForwardResponse{}, attributableAuthors(tx, lent.Messages)
 	taken := map[uint64]*pb.RecordCopiesRequest{}
-	for _, m := range lent.Messages {
-		content, err := conversation.Copy(tx, m.Content)
-		if err != nil {
+	contents := make([]*pb.Content, len(lent.Messages))
+	for i, m := range lent.Messages {
+		if contents[i], err = conversation.Copy(tx, m.Content); err != nil {
 			return nil, err
 		}
+	}
+	if contents, err = conversation.PreSendAll(tx, contents); err != nil {
+		return nil, err
+	}
+	for i, m := range lent.Messages {
 		whose := m.Forwarded
 		if !slices.Contains(named, whose.By) {
 			whose = &pb.Forwarded{At: whose.At, Ephemeral: whose.Ephemeral}
 		}
-		seq := conversation.Send(tx, &pb.MessageSent{Content: content, Forwarded: whose, Generated: m.Generated, Silent: req.Silent})
+		seq := conversation.Send(tx, &pb.MessageSent{Content: contents[i], Forwarded: whose, Generated: m.Generated, Silent: req.Silent})
 		copiedFrom.Put(tx, pb.ForwardedFromKey{Seq: seq}, &pb.ForwardedFrom{ConversationId: m.ConversationId, Seq: m.Seq})
 		of := cmp.Or(taken[m.ConversationId], &pb.RecordCopiesRequest{})
 		of.Seqs, of.Copies = append(of.Seqs, m.Seq), append(of.Copies, &pb.ForwardedCopy{ConversationId: tx.Self().ID, Seq: seq})

@@ -26,6 +26,7 @@ var Feature = entity.Feature{Name: "messages", Parts: []entity.Part{
 	entity.Command(clearHistory),
 	entity.Command(eraseClearedPage),
 	entity.Query(history),
+	entity.Query(export),
 	entity.Query(limits),
 
 	entity.Command(forward),
@@ -64,11 +65,14 @@ func send(tx *entity.Tx, req *pb.SendRequest) (*pb.SendResponse, error) {
 	if err := conversation.SetReply(tx, message, req.Reply); err != nil {
 		return nil, err
 	}
+	if message.Content, err = conversation.PreSend(tx, content, 0); err != nil {
+		return nil, err
+	}
 	seq, err := conversation.Publish(tx, message, req.Readers)
 	if source != nil && err == nil {
 		recordFileSource(tx, seq, source)
 	}
-	return &pb.SendResponse{Seq: seq, At: tx.Now().UnixMilli()}, err
+	return &pb.SendResponse{Seq: seq, At: tx.Now().UnixMilli(), Rewritten: message.Content != content}, err
 }
 
 // acceptKeyboard returns the keyboard of a bot's message. For an inline result, it also verifies the signature.
@@ -100,8 +104,11 @@ func edit(tx *entity.Tx, req *pb.EditRequest) (*pb.EditResponse, error) {
 	if err := cmp.Or(requireEditable(tx, sent), checkEditWindow(tx, message, conversation.EditWindow.Of(tx))); err != nil {
 		return nil, err
 	}
-	content, err := conversation.AcceptContent(tx, req.Content, sent.Content)
+	content, err := acceptEdit(tx, req.Content, sent.Content)
 	if err != nil {
+		return nil, err
+	}
+	if content, err = conversation.PreSend(tx, content, req.Seq); err != nil {
 		return nil, err
 	}
 	seq := conversation.EditContent(tx, message, content)
@@ -109,6 +116,18 @@ func edit(tx *entity.Tx, req *pb.EditRequest) (*pb.EditResponse, error) {
 		conversation.NotifyBotsOfMessages(tx, req.Seq)
 	}
 	return &pb.EditResponse{Seq: seq}, nil
+}
+
+// acceptEdit returns the content that replaces old. It keeps ext for clients that do not know the field.
+func acceptEdit(tx *entity.Tx, c, old *pb.Content) (*pb.Content, error) {
+	if c.GetCustom().GetQuiet() != old.GetCustom().GetQuiet() {
+		return nil, entity.ErrFieldInvalid.With("custom.quiet", "cannot be changed")
+	}
+	if c != nil && c.Ext == "" && old.GetExt() != "" {
+		c = c.CloneVT()
+		c.Ext = old.Ext
+	}
+	return conversation.AcceptContent(tx, c, old)
 }
 
 func requireEditable(tx *entity.Tx, sent *pb.MessageSent) error {
@@ -129,7 +148,10 @@ func editAsBot(tx *entity.Tx, req *pb.EditRequest, message *entity.Event, sent *
 		if err := requireEditable(tx, sent); err != nil {
 			return nil, err
 		}
-		if content, err = conversation.AcceptContent(tx, req.Content, sent.Content); err != nil {
+		if content, err = acceptEdit(tx, req.Content, sent.Content); err != nil {
+			return nil, err
+		}
+		if content, err = conversation.PreSend(tx, content, req.Seq); err != nil {
 			return nil, err
 		}
 	}
@@ -151,6 +173,11 @@ func revoke(tx *entity.Tx, req *pb.RevokeRequest) (*pb.RevokeResponse, error) {
 	}
 	if sent.Revoked {
 		return &pb.RevokeResponse{}, nil
+	}
+	if req.EnforceWindow && tx.Caller().IsTenant() {
+		if err := checkRevokeWindow(tx, message); err != nil {
+			return nil, err
+		}
 	}
 	conversation.AuditMessage(tx, message, sent, nil)
 	tx.Rewrite(req.Seq, &pb.MessageSent{Revoked: true})
@@ -175,7 +202,7 @@ func mayRevoke(tx *entity.Tx, member *pb.Member, message *entity.Event) error {
 		if !author && !conversation.RevokeDirectByEither.Of(pol) && !entity.IsBot(member.UserId) {
 			return errRevokeRequiresAuthor
 		}
-		return checkRevokeWindow(tx, message, conversation.RevokeWindowDirect.Of(pol))
+		return checkRevokeWindow(tx, message)
 	}
 	switch {
 	case conversation.Can(tx, member, pb.Right_DELETE_MESSAGES):
@@ -185,7 +212,7 @@ func mayRevoke(tx *entity.Tx, member *pb.Member, message *entity.Event) error {
 	case conversation.HasPerReaderVisibility(tx): // Posts and comments stay discoverable, so authors can always delete them.
 		return nil
 	}
-	return checkRevokeWindow(tx, message, conversation.RevokeWindowGroup.Of(pol))
+	return checkRevokeWindow(tx, message)
 }
 
 // deleteForMe deletes messages for the caller only. Former members can delete any message that they can
@@ -259,7 +286,11 @@ func checkEditWindow(tx *entity.Tx, message *entity.Event, window time.Duration)
 }
 
 // checkRevokeWindow returns an error if revoking is disabled or message is too old to revoke.
-func checkRevokeWindow(tx *entity.Tx, message *entity.Event, window time.Duration) error {
+func checkRevokeWindow(tx *entity.Tx, message *entity.Event) error {
+	window := conversation.RevokeWindowGroup.Of(tx)
+	if conversation.Of(tx).Type == pb.Conversation_DIRECT {
+		window = conversation.RevokeWindowDirect.Of(tx)
+	}
 	switch {
 	case window == 0:
 		return errRevokeDisabled

@@ -1,21 +1,11 @@
 package premium
 
 import (
-	"fmt"
-	"time"
-
 	"google.golang.org/protobuf/proto"
 
 	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/actors/user"
-)
-
-const (
-	// pollInterval is how long a lost webhook can go unnoticed.
-	pollInterval = 24 * time.Hour
-	// deletionShards is the number of deletion queues. A failing deletion delays only its own queue.
-	deletionShards = 256
 )
 
 var deletions = entity.TableBy[pb.PremiumDeletionKey]()
@@ -42,21 +32,21 @@ func setBilling(tx *entity.Tx, billing *pb.PremiumBilling) {
 	user.PremiumAccounts.Put(tx, account)
 	if changed {
 		tx.Emit(&pb.PremiumChanged{})
-		tx.TellAtAnonymous(nil, tx.Now().Add(pollInterval), &pb.PollPremiumRequest{})
+		tx.TellAtAnonymous(nil, tx.Now().Add(user.BillingPollInterval), &pb.PollPremiumRequest{})
 	}
 }
 
 func poll(tx *entity.Tx, req *pb.PollPremiumRequest) (*pb.PollPremiumResponse, error) {
 	if account, _ := user.PremiumAccounts.Get(tx); account.GetBilling().GetState() != 0 {
 		tx.Emit(&pb.PremiumRefreshDue{})
-		tx.TellAtAnonymous(nil, tx.Now().Add(pollInterval), req)
+		tx.TellAtAnonymous(nil, tx.Now().Add(user.BillingPollInterval), req)
 	}
 	return &pb.PollPremiumResponse{}, nil
 }
 
 // beforeForgetUserPaymentData ends the subscription with its card, but keeps the time that is paid for.
 func beforeForgetUserPaymentData(tx *entity.Tx, _ *pb.ForgetUserPaymentDataRequest) error {
-	if account, _ := user.PremiumAccounts.Get(tx); deleteAtProvider(tx, account.GetBilling()) {
+	if account, _ := user.PremiumAccounts.Get(tx); user.DeleteAtProvider(tx, account.GetBilling()) {
 		setBilling(tx, &pb.PremiumBilling{PaidUntil: account.Billing.PaidUntil})
 	}
 	return nil
@@ -64,22 +54,10 @@ func beforeForgetUserPaymentData(tx *entity.Tx, _ *pb.ForgetUserPaymentDataReque
 
 func onAccountErased(tx *entity.Tx, _ *pb.AccountErased) error {
 	if account, ok := user.PremiumAccounts.Get(tx); ok {
-		deleteAtProvider(tx, account.Billing)
+		user.DeleteAtProvider(tx, account.Billing)
 		user.PremiumAccounts.Delete(tx)
 	}
 	return nil
-}
-
-// deleteAtProvider queues the deletion of the user's card and subscription. It returns false if the provider
-// has neither.
-func deleteAtProvider(tx *entity.Tx, billing *pb.PremiumBilling) bool {
-	if billing.GetCheckoutId() == "" && billing.GetCustomerId() == "" {
-		return false
-	}
-	shard := entity.Name(tx.Self().Tenant, fmt.Sprint("premium deletions ", tx.Self().ID%deletionShards))
-	deletion := &pb.PremiumDeletion{CheckoutId: billing.CheckoutId, CustomerId: billing.CustomerId}
-	tx.Tell(shard, &pb.QueuePremiumDeletionRequest{Shard: shard.ID, Deletion: deletion})
-	return true
 }
 
 func queueDeletion(tx *entity.Tx, req *pb.QueuePremiumDeletionRequest) (*pb.QueuePremiumDeletionResponse, error) {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"kith/actors/entity"
 	"kith/actors/pb"
@@ -204,18 +205,37 @@ func compose(v *entity.View, req *pb.ComposePushRequest) (*pb.ComposePushRespons
 	s, _ := settings.Get(v)
 	resp := &pb.ComposePushResponse{Notice: n, TokenTurn: d.token.Turn, Target: d.target()}
 	seen, address := loadViews(v, []*pb.PushNotice{n})[n.ConversationId], d.address(v)
-	out := &pb.PushNotification{Tag: tag(n), ConversationId: n.ConversationId, Post: postOf(n)}
-	switch todo := decide(v, d, n, seen); {
-	case address == nil || todo.show == nil && !todo.retract:
+	if address == nil {
 		return resp, nil
+	}
+	out, phrase, ttl := composeNotice(v, d, n, seen)
+	if out == nil {
+		return resp, nil
+	}
+	resp.Phrase, resp.TtlSeconds = phrase, uint32(ttl/time.Second)
+	resp.Notification, resp.Address, resp.Language, resp.Tags = out, address, s.GetLanguage(), uint32(len(d.Notices))
+	resp.CollapseKey = collapseKey(v, out.Tag)
+	return resp, nil
+}
+
+// composeNotice returns the notification for n, or nil if none is needed. See pb.ComposePushResponse for the
+// other results.
+func composeNotice(v *entity.View, d device, n *pb.PushNotice, seen *pb.PushPeekResponse) (out *pb.PushNotification, phrase string, ttl time.Duration) {
+	if n.Ring != nil {
+		return composeRing(v, n, seen)
+	}
+	out = &pb.PushNotification{Tag: tag(n), ConversationId: n.ConversationId, Post: postOf(n)}
+	switch todo := decide(v, d, n, seen); {
+	case todo.show == nil && !todo.retract:
+		return nil, "", 0
 	case todo.show != nil:
 		out.Type, out.Seq, n.Edited, n.Preview = "show", todo.show.Seq, todo.show.Edited, previewOf(v, seen) // n is a copy.
 		if n.Alert != 0 {                                                                                    // Security alerts contain nothing private.
 			n.Preview = pb.PushSettings_PREVIEW_UNSPECIFIED
 		}
 		out.Silent = todo.show.Silent || n.Post == 0 && out.Seq == n.Shown || until(v, n.SilentUntil) > 0
-		out.Title, out.Body, resp.Phrase = notificationText(v, n.ConversationId, seen, todo.show, n.Preview)
-		resp.TtlSeconds = todo.show.TtlSeconds
+		out.Title, out.Body, phrase = notificationText(v, n.ConversationId, seen, todo.show, n.Preview)
+		ttl = time.Duration(todo.show.TtlSeconds) * time.Second
 		if isPersonNotice(n) && n.Preview != pb.PushSettings_NOTHING {
 			out.UserId = todo.show.By
 		}
@@ -223,14 +243,12 @@ func compose(v *entity.View, req *pb.ComposePushRequest) (*pb.ComposePushRespons
 		if out.Type = "retract"; n.Post == 0 {
 			out.Seq = max(n.Shown, n.Through)
 		}
-		resp.Phrase = todo.phrase
+		phrase = todo.phrase
 	}
 	if n.Reminder {
 		out.Seq, out.Post = n.Post, 0
 	}
-	resp.Notification, resp.Address, resp.Language, resp.Tags = out, address, s.GetLanguage(), uint32(len(d.Notices))
-	resp.CollapseKey = collapseKey(v, out.Tag)
-	return resp, nil
+	return out, phrase, ttl
 }
 
 // composeForMailbox returns the notification for a secret chat. It bypasses the queue, whose timestamps could
@@ -261,6 +279,9 @@ func tag(n *pb.PushNotice) string {
 	}
 	if n.Alert != 0 {
 		return alertTextOf(n.Alert).tag
+	}
+	if n.Ring != nil {
+		return fmt.Sprintf("call:%d", n.ConversationId)
 	}
 	if n.Reminder {
 		return fmt.Sprintf("r:%d:%d", n.ConversationId, n.Post)

@@ -356,6 +356,8 @@ func preview(c *pb.Content) (text, phrase string) {
 		return "", "Location"
 	case *pb.Content_Live:
 		return "", "Live location"
+	case *pb.Content_Call: // Other call records are quiet.
+		return "", "Missed call"
 	case *pb.Content_Contact:
 		return "", "Contact"
 	case *pb.Content_Post, *pb.Content_SharedPost:

@@ -66,7 +66,7 @@ func (d device) catchUp(tx *entity.Tx, n *pb.PushNotice, seen conversationViews)
 	}
 	sight, asked := seen[n.ConversationId]
 	switch {
-	case n.PendingSince != 0 || n.Shown == 0 || !asked:
+	case n.PendingSince != 0 || n.Shown == 0 || !asked || n.Ring != nil:
 	case d.id == tx.Caller().Device && hasRead(tx, n, sight):
 		d.remove(n)
 	case decide(tx, d, n, sight).retract:

@@ -8,7 +8,7 @@
 // reports a result, so a crash loses nothing.
 //
 // tokens.go stores device tokens, settings.go preferences, and foreground.go whether the app is in
-// use. security.go alerts the user to sign-ins and other security events.
+// use. security.go alerts the user to sign-ins and other security events, and calls.go to calls.
 package push
 
 import (
@@ -62,6 +62,8 @@ var Feature = entity.Feature{Name: "push", Parts: []entity.Part{
 	entity.After(onActivityChanged),
 	entity.After(onPersonNoticesChanged),
 	entity.After(onReminderDue),
+	entity.After(onCallStarted),
+	entity.After(onCallRingingStopped),
 	entity.After(onStaffAlerted),
 	entity.After(onSanctionChanged[*pb.SanctionImposed]),
 	entity.After(onSanctionChanged[*pb.SanctionLifted]),

@@ -167,9 +167,13 @@ func (d device) remove(n *pb.PushNotice) {
 	d.Notices = slices.DeleteFunc(d.Notices, func(other *pb.PushNotice) bool { return other == n })
 }
 
-// next returns the first notice that is ready to send, or nil.
+// next returns the first notice that is ready to send, or nil. Calls take priority.
 func (d device) next(v entity.Viewer) *pb.PushNotice {
-	i := slices.IndexFunc(d.Notices, func(n *pb.PushNotice) bool { return n.PendingSince != 0 && !n.Held && !isDeferred(v, n) })
+	ready := func(n *pb.PushNotice) bool { return n.PendingSince != 0 && !n.Held && !isDeferred(v, n) }
+	i := slices.IndexFunc(d.Notices, func(n *pb.PushNotice) bool { return n.Ring != nil && ready(n) })
+	if i < 0 {
+		i = slices.IndexFunc(d.Notices, ready)
+	}
 	if i < 0 || d.pause(v) > 0 {
 		return nil
 	}

@@ -78,7 +78,13 @@ func normalizeAddress(v entity.Viewer, a *pb.PushAddress) (*pb.PushAddress, erro
 	if _, err := hex.DecodeString(a.Token); err != nil { // The token is inserted into a URL.
 		return nil, entity.ErrFieldInvalid.With("address.token", "must be hexadecimal for APNs")
 	}
-	return &pb.PushAddress{Provider: a.Provider, Token: strings.ToLower(a.Token)}, nil
+	if len(a.VoipToken) > maxTokenBytes {
+		return nil, entity.ErrFieldTooLarge.With("address.voip_token", maxTokenBytes)
+	}
+	if _, err := hex.DecodeString(a.VoipToken); err != nil {
+		return nil, entity.ErrFieldInvalid.With("address.voip_token", "must be hexadecimal for APNs")
+	}
+	return &pb.PushAddress{Provider: a.Provider, Token: strings.ToLower(a.Token), VoipToken: strings.ToLower(a.VoipToken)}, nil
 }
 
 // acceptSubscription validates the syntax of a Web Push subscription. The endpoint's IP address is checked

@@ -152,14 +152,19 @@ func showPeer(v *entity.View, m *pb.Member, now *pb.DialogState) {
 // lastTries limits how many messages lastMessage reads to find a visible one.
 const lastTries = 100
 
-// lastMessage returns the last message that a reader may see, or nil.
+func isCommand(e *entity.Event) bool {
+	sent, _ := e.Body.(*pb.MessageSent)
+	return sent.GetContent().GetCustom().GetQuiet()
+}
+
+// lastMessage returns the last message that a reader may see, or nil. It skips an app's commands.
 func lastMessage(v *entity.View, scope entity.ReadScope) (last *entity.Event) {
 	tries := lastTries
 	for _, in := range slices.Backward(scope.Intervals) {
 		v.MessagesBefore(cmp.Or(in.Through, v.Head().Seq)+1, func(e *entity.Event) bool {
 			tries--
-			if seen := v.Visible(e, scope); e.Seq >= in.From && seen != nil {
-				last = seen
+			if e.Seq >= in.From && !isCommand(e) {
+				last = v.Visible(e, scope)
 			}
 			return last == nil && tries > 0 && e.Seq > in.From
 		})

@@ -49,7 +49,12 @@ func send(tx *entity.Tx, req *pb.SendToRoomRequest) (*pb.SendToRoomResponse, err
 		return nil, err
 	}
 	spend(tx, req.Priority)
-	tx.Signal(&pb.RoomMessage{UserId: me.UserId, Content: req.Content, Priority: req.Priority, Role: staffRank(me.Role)})
+	content, err := conversation.PreSend(tx, req.Content, 0)
+	if err != nil {
+		return nil, err
+	}
+	tx.CountMessage()
+	tx.Signal(&pb.RoomMessage{UserId: me.UserId, Content: content, Priority: req.Priority, Role: staffRank(me.Role)})
 	return &pb.SendToRoomResponse{}, nil
 }
 
@@ -57,7 +62,7 @@ func send(tx *entity.Tx, req *pb.SendToRoomRequest) (*pb.SendToRoomResponse, err
 // limit, but with different bursts: one second's worth of messages for low, two for normal and three for
 // high.
 func spend(tx *entity.Tx, priority pb.SendToRoomRequest_Priority) {
-	if !tx.Caller().IsTenant() {
+	if tx.Caller().Key() == "" { // A server key has its own rate limit, even when it acts as a user.
 		tx.Spend(entity.Quota{Key: tx.Caller().Number, Every: time.Minute / time.Duration(speakerRate.Of(tx)), Burst: speakerBurst,
 			Err: errRoomSenderRateLimited})
 	}

@@ -44,6 +44,7 @@ var Feature = entity.Feature{Name: "rooms", Parts: []entity.Part{
 }, SimHints: entity.SimHints{
 	Values: map[string][]string{
 		"name": {"lobby", "stage"}, "key": {"topic", "stream"}, "seats": {"0", "2", "50"}, "priority": {"PRIORITY_UNSPECIFIED", "LOW"},
+		"until": {"0"},
 	},
 }}
 
@@ -67,6 +68,9 @@ func create(tx *entity.Tx, req *pb.CreateRoomRequest) (*pb.CreateRoomResponse, e
 	if err := validate(tx, info, req.Seats); err != nil {
 		return nil, err
 	}
+	if _, err := conversation.UpdateDetails(tx, req.Details); err != nil {
+		return nil, err
+	}
 	conversation.Info.Put(tx, info)
 	conversation.Rooms.Put(tx, room)
 	put(tx, &pb.RoomStatus{UserId: room.OwnerId, Kind: pb.RoomStatus_OWNER})
@@ -86,7 +90,12 @@ func get(v *entity.View, _ *pb.GetRoomRequest) (*pb.GetRoomResponse, error) {
 	}
 	_, count := v.Occupants(0, 0)
 	mine := statusOf(v, v.Caller().User)
-	return &pb.GetRoomResponse{Room: infoOf(v), People: uint32(count), Status: mine.GetKind(), Until: mine.GetUntil(), Offered: mine.GetOffered()}, nil
+	resp := &pb.GetRoomResponse{Room: infoOf(v), People: uint32(count), Status: mine.GetKind(), Until: mine.GetUntil(), Offered: mine.GetOffered()}
+	if v.Caller().IsTenant() {
+		room, _ := conversation.Rooms.Get(v)
+		resp.OwnerId, resp.CreatedAt = room.OwnerId, conversation.Of(v).CreatedAt
+	}
+	return resp, nil
 }
 
 // requireVisitor returns an error if the caller may not enter the room. It ignores the room's capacity.
@@ -102,7 +111,7 @@ func infoOf(v entity.Viewer) *pb.RoomInfo {
 	info := conversation.Of(v)
 	room, _ := conversation.Rooms.Get(v)
 	return &pb.RoomInfo{
-		ConversationId: v.Self().ID, Name: info.Name, Announcement: info.Announcement,
+		ConversationId: v.Self().ID, Name: info.Name, Announcement: info.Announcement, Details: conversation.Details(v),
 		Seats: uint32(conversation.RoomCapacity(v, room)), MutedAll: info.Permissions.Send > pb.Role_MEMBER,
 	}
 }
@@ -119,6 +128,9 @@ func change(tx *entity.Tx, req *pb.ChangeRoomRequest) (*pb.ChangeRoomResponse, e
 		info.Permissions.Send = pb.Role_ADMIN
 	}
 	if err := validate(tx, info, req.GetSeats()); err != nil {
+		return nil, err
+	}
+	if _, err := conversation.UpdateDetails(tx, req.Details); err != nil {
 		return nil, err
 	}
 	conversation.Info.Put(tx, info)
@@ -146,10 +158,11 @@ func dissolve(tx *entity.Tx, _ *pb.DissolveRoomRequest) (*pb.DissolveRoomRespons
 
 // disband deletes a room, and leaves a tombstone so that its ID is not reused.
 func disband(tx *entity.Tx) {
-	conversation.Info.Put(tx, &pb.Conversation{Type: pb.Conversation_ROOM, Large: true})
+	conversation.Info.Put(tx, &pb.Conversation{Type: pb.Conversation_ROOM, Large: true, CreatedAt: conversation.Of(tx).CreatedAt})
 	conversation.Rooms.Delete(tx)
 	conversation.RoomStatuses.DeleteAll(tx, nil)
 	attributes.DeleteAll(tx, nil)
+	conversation.DeleteDetails(tx)
 	tx.Signal(&pb.AccessChanged{})
 }
 

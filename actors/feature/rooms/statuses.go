@@ -108,9 +108,11 @@ func setStatus(tx *entity.Tx, req *pb.SetRoomStatusRequest) (*pb.SetRoomStatusRe
 		return nil, entity.ErrFieldInvalid.With("kind", "must be a known RoomStatus.Kind")
 	case lasts > maxMute || lasts > 0 && req.Kind != pb.RoomStatus_MUTED:
 		return nil, entity.ErrFieldInvalid.With("seconds", "is allowed only with MUTED, and must be at most "+conversation.FormatDuration(maxMute))
+	case req.Until != 0 && (req.Until < 0 || req.Kind != pb.RoomStatus_MUTED || lasts > 0 || !tx.Caller().IsTenant()):
+		return nil, entity.ErrFieldInvalid.With("until", "is allowed only for the tenant, with MUTED and without seconds")
 	}
 	old := statusOf(tx, req.UserId)
-	if old.GetKind() == req.Kind && old.GetUntil() == 0 && old.GetOffered() == 0 && lasts == 0 {
+	if old.GetKind() == req.Kind && old.GetUntil() == 0 && old.GetOffered() == 0 && lasts == 0 && req.Until == 0 {
 		return &pb.SetRoomStatusResponse{}, nil
 	}
 	if err := maySet(tx, me, req, old); err != nil {
@@ -135,7 +137,7 @@ func setStatus(tx *entity.Tx, req *pb.SetRoomStatusRequest) (*pb.SetRoomStatusRe
 	case lasts > 0:
 		put(tx, &pb.RoomStatus{UserId: req.UserId, Kind: req.Kind, Until: tx.Now().Add(lasts).UnixMilli()})
 	default:
-		put(tx, &pb.RoomStatus{UserId: req.UserId, Kind: req.Kind})
+		put(tx, &pb.RoomStatus{UserId: req.UserId, Kind: req.Kind, Until: req.Until})
 	}
 	return &pb.SetRoomStatusResponse{}, nil
 }

@@ -33,7 +33,7 @@ func start(tx *entity.Tx, m *pb.ServiceMessage, audience *pb.ServiceAudience) {
 		first.Users = append(first.Users, tx.Person(id).Number)
 	}
 	if len(first.Users) == 0 {
-		first.From = entity.FirstUserNumber(tx.Self().Tenant, 0)
+		first.From = entity.FirstNumber(tx.Self().Tenant, pb.Kind_USER, 0)
 	}
 	m.Id, m.State, m.StartedAt = first.Id, pb.ServiceMessage_SENDING, tx.Now().UnixMilli()
 	m.Listed, m.ExistedAt = uint32(len(first.Users)), cmp.Or(audience.ExistedAt, tx.MaxNow().UnixMilli())

@@ -15,7 +15,7 @@ const chatName = "Service Notifications"
 var settings = entity.OneRow[pb.ServiceSettings]()
 
 func scanUsers(v *entity.View, req *pb.ScanUsersRequest) (*pb.ScanUsersResponse, error) {
-	users, next := v.ScanUsers(int(req.Limit))
+	users, next := v.ScanSiblings(int(req.Limit))
 	return &pb.ScanUsersResponse{Users: users, Next: next}, nil
 }
 

@@ -14,10 +14,13 @@ import (
 
 const (
 	tokenMethod = "Users.Token"
-	// keyTokenWindow covers the longest lifetime of a token from tokenMethod (24 hours), the precision of the
+	// keyTokenWindow covers a token from tokenMethod that lasts up to 24 hours, the precision of the
 	// security log (1 hour), and clock skew.
 	keyTokenWindow = 26 * time.Hour
 )
+
+// longKeyToken covers the tokens that outlast keyTokenWindow, and possibly the security log.
+var longKeyToken = entity.OneRow[pb.LongKeyToken]()
 
 // allowsSingleFactor reports whether the user can sign in with neither a passkey nor a second password. An
 // account without credentials cannot: its tokens come from the tenant's own sign-in or from the operator.
@@ -40,6 +43,10 @@ func mayHaveKeyToken(v entity.Viewer) bool {
 }
 
 func beforeActAsUser(tx *entity.Tx, req *pb.ActAsUserRequest) error {
+	if life := time.Duration(req.TokenSeconds) * time.Second; life > 24*time.Hour {
+		until := tx.Now().Add(life + time.Hour).UnixMilli() // The hour allows for clock skew.
+		longKeyToken.Put(tx, &pb.LongKeyToken{Until: max(until, longKeyToken.Edit(tx).Until)})
+	}
 	if req.Method == tokenMethod {
 		storeRoles(tx, nil, &pb.AuditEntry{Action: "staff.remove", Detail: "token issued"})
 	}

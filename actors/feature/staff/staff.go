@@ -117,6 +117,8 @@ func validateRoles(v entity.Viewer, id string, roles []pb.StaffMember_Role) erro
 		return entity.ErrFieldInvalid.With("roles", "must be SUPPORT, MODERATOR, PRIVACY, AUDITOR or ADMIN")
 	case len(roles) == 0 || members.Has(v):
 		return nil
+	case longKeyToken.Edit(v).Until > v.Now().UnixMilli():
+		return errRecentKeyToken.With(int(entity.TokenMaxTTL.Of(v).Hours()) + 1)
 	case mayHaveKeyToken(v):
 		return errRecentKeyToken.With(int(keyTokenWindow.Hours()))
 	}

@@ -193,7 +193,10 @@ func announce(tx *entity.Tx, old *pb.Conversation, was *pb.Tribe) {
 		conversation.Audit(tx, &pb.AdminLogEntry{What: pb.AdminLogEntry_SETTING_CHANGED, Name: "cover"})
 	}
 	if info.Name != old.Name || info.JoinRule != old.JoinRule || !proto.Equal(info.Permissions, old.Permissions) {
-		tx.Emit(&pb.GroupChanged{Name: info.Name, Announcement: info.Announcement, Permissions: info.Permissions.CloneVT(), JoinRule: info.JoinRule})
+		tx.Emit(&pb.GroupChanged{
+			Name: info.Name, Announcement: info.Announcement, Permissions: info.Permissions.CloneVT(), JoinRule: info.JoinRule,
+			Details: conversation.Details(tx), MaxMembers: info.MaxMembers,
+		})
 	}
 	if !proto.Equal(t, was) || !proto.Equal(info, old) {
 		tx.Emit(&pb.TribeChanged{})

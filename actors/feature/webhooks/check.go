@@ -19,7 +19,8 @@ var (
 // checkSent checks a new message. It skips forwarded messages, which were checked in their original
 // conversation, generated ones, which were moderated before they were streamed, and service messages.
 func checkSent(tx *entity.Tx, sent *pb.MessageSent) error {
-	if !CheckEnabled.Of(tx) || sent.Forwarded != nil || sent.Generated != nil || conversation.Of(tx).GetType() == pb.Conversation_SERVICE {
+	if !CheckEnabled.Of(tx) || sent.Forwarded != nil || sent.Generated != nil || sent.Content.GetCall() != nil ||
+		conversation.Of(tx).GetType() == pb.Conversation_SERVICE {
 		return nil
 	}
 	return check(tx, &pb.CheckMessageRequest{ConversationId: tx.Self().ID, Content: sent.Content, Setting: settingOf(tx, tx.Head().Message)})
@@ -52,13 +53,13 @@ func check(tx *entity.Tx, req *pb.CheckMessageRequest) error {
 	switch {
 	case tx.IsTell() && (err != nil || resp.Busy):
 	case resp.GetBusy():
-		return errMessageCheckOverloaded
+		return conversation.ErrMessageCheckOverloaded
 	case err != nil && CheckRequired.Of(tx):
 		return errMessageCheckUnavailable
 	case err == nil && resp.Refused && resp.Reason == "":
-		return errMessageRejected
+		return conversation.ErrMessageRejected
 	case err == nil && resp.Refused:
-		return errMessageRejectedWithReason.With(resp.Reason)
+		return conversation.ErrMessageRejectedWithReason.With(resp.Reason)
 	}
 	return nil
 }

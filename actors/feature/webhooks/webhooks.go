@@ -30,6 +30,11 @@ var Feature = entity.Feature{Name: "webhooks", Parts: []entity.Part{
 	entity.Query(showAccount),
 	entity.Query(showReport),
 	entity.ConsumedBy(entity.Consumer{Name: "webhooks", Selects: isDelivered}),
+
+	entity.External[*pb.PreSendRequest, *pb.PreSendResponse](),
+	entity.After(preSendFeatureMessage),
+	entity.Query(showCallback),
+	callbackConsumer("1"), callbackConsumer("2"), callbackConsumer("3"), callbackConsumer("4"),
 }}
 
 // isDelivered reports whether an event is declared with webhook: true.

@@ -25,6 +25,7 @@ var (
 	token        = Field{"token", "Your device’s push token"}
 	notification = Field{"notification", "The sender’s name and message text, unless you turn off previews"}
 	sealed       = Field{"sealed_notification", "The notification, encrypted so that only your browser can read it"}
+	call         = Field{"call", "When you receive a voice or video call"}
 	unread       = Field{"badge", "Your unread message count"}
 	mailAddress  = Field{"mail_address", "Your email address"}
 	phoneNumber  = Field{"phone_number", "Your phone number"}
@@ -34,6 +35,7 @@ var (
 	signsIn      = Field{"sign_in", "When you sign in to this server"}
 	ipAddress    = Field{"ip_address", "Your IP address and browser type"}
 	mapArea      = Field{"map_area", "The area shown on the map, which can be where you or the people you chat with are"}
+	callActivity = Field{"call_activity", "The group’s ID, and when you join, speak, send video and leave"}
 	purchase     = Field{"purchase", "The product, its price and the order ID"}
 	cardDetails  = Field{"checkout", "The card and contact details that you enter at checkout"}
 	hashStart    = Field{"password_hash", "Five characters of your password’s hash, which match many other passwords"}
@@ -53,6 +55,9 @@ var (
 	PremiumBilling = declare("Premium billing", "Charges your card if you subscribe to Premium.",
 		key{"Reference", Field{"account_number", "A number that identifies your account"}},
 		key{"checkout", cardDetails}, key{"address", ipAddress})
+	PlanBilling = declare("Plan billing", "Charges your card if you choose a paid plan for an app.",
+		key{"Reference", Field{"account_number", "A number that identifies your account"}},
+		key{"Title", Field{"app_name", "The name of your app"}}, key{"checkout", cardDetails}, key{"address", ipAddress})
 
 	Moderation = declare("Assistant moderation", "Checks questions and answers for prohibited content.",
 		key{"input", reviewed}, key{"model", impersonal})
@@ -66,6 +71,11 @@ var (
 		key{"event", events}, key{"user_id", account}, key{"conversation_id", where}, key{"in", where}, key{"hidden_from", hidden}, key{"tenant", impersonal})
 	Checker = declare("Message screening", "Checks messages and other shared text before delivery and can reject them.",
 		key{"content", draft}, key{"method", draft}, key{"user_id", account}, key{"conversation_id", where}, key{"seq", where}, key{"in", where}, key{"tenant", impersonal})
+	// Callback covers both kinds of callbacks, which send the same fields.
+	Callback = declare(Webhook.title, Webhook.purpose,
+		key{"payload", text}, key{"from", account}, key{"to", account}, key{"eventType", events}, key{"timestamp", events},
+		key{"chat_type", where}, key{"group_id", where}, key{"msg_id", where}, key{"recall_id", where},
+		key{"callId", impersonal}, key{"appkey", impersonal}, key{"security", impersonal}, key{"securityVersion", impersonal})
 
 	// BotPayments covers payment.CheckoutRequest, and what the user enters on the provider's own page.
 	BotPayments = declare("Payments to bots", "Charges your card for the seller when you pay a bot’s invoice.",
@@ -80,6 +90,14 @@ var (
 	Backups = declare("Backups", "Stores backups of this server.",
 		key{"backup", everything})
 
+	// CallRelay covers an external TURN server.
+	CallRelay = declare("Call relay", "Forwards the encrypted audio and video of your calls. It cannot decrypt them.",
+		key{"address", ipAddress}, key{"username", impersonal})
+
+	// GroupCalls covers a LiveKit server.
+	GroupCalls = declare("Group calls", CallRelay.purpose,
+		key{"address", ipAddress}, key{"room", callActivity}, key{"identity", callActivity})
+
 	// MapTiles covers the requests that browsers send directly to the tile host.
 	MapTiles = declare("Street maps", "Sends map images to your browser when you view a map.",
 		key{"address", ipAddress}, key{"tile", mapArea}, key{"Referer", impersonal})
@@ -92,7 +110,8 @@ var (
 	// Push covers FCM and APNs. All keys except token are fields of pb.PushNotification.
 	Push = declare("App notifications", "Delivers notifications to your phone, if you turn them on.",
 		key{"token", token}, key{"title", notification}, key{"body", notification}, key{"user_id", notification}, key{"badge", unread},
-		key{"conversation_id", where}, key{"seq", where}, key{"post", where}, key{"tag", where}, key{"type", impersonal}, key{"silent", impersonal})
+		key{"conversation_id", where}, key{"seq", where}, key{"post", where}, key{"tag", where}, key{"type", impersonal}, key{"silent", impersonal},
+		key{"call_id", call}, key{"video", call}, key{"expires_at", call}, key{"language", notification})
 	PushWebhook = declare(Push.title, Push.purpose,
 		append([]key{{"user_id", account}, {"device_id", device}, {"notification", notification}, {"tenant", impersonal}}, Push.keys...)...)
 

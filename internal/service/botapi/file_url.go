@@ -50,6 +50,9 @@ func (r *request) fetchFile(to *spool, address string) (*upload, error) {
 	if resp.StatusCode != http.StatusOK {
 		return nil, errFetchFailed
 	}
+	if resp.ContentLength > maxDownloadBytes {
+		return nil, errFileTooBig
+	}
 	content, err := to.add(io.LimitReader(resp.Body, maxDownloadBytes+1))
 	if err != nil {
 		spoolErr, _ := errors.AsType[*apiError](err)

@@ -2,6 +2,7 @@ package botapi
 
 import (
 	"net/netip"
+	"strings"
 	"time"
 
 	"kith/actors/entity"
@@ -36,9 +37,13 @@ func newLimits() limits {
 	}
 }
 
-// takeRequest charges one request to the bot.
+// takeRequest charges one request to the bot and its tenant.
 func (r *request) takeRequest() error {
-	return rateError(r.Requests.Take(ratelimit.UserOf(r.bot.caller), r.bot.policy, r.Now()))
+	if wait := r.Requests.Take(ratelimit.UserOf(r.bot.caller), r.bot.policy, r.Now()); wait > 0 {
+		return tooManyRequests(wait)
+	}
+	deletes := r.x != nil && strings.HasPrefix(strings.ToLower(r.x.PathValue("method")), "delete")
+	return rateError(r.Requests.TakeTenant(r.bot.caller.Tenant, deletes, r.Now()))
 }
 
 // takeMessage charges one message to the limits of the chat and of the bot, or to neither.

@@ -26,6 +26,16 @@ type operation struct {
 	ctx      context.Context
 	tenant   *tenancy.Tenant
 	provider payment.Provider
+	app      uint32 // the number of the developer's app that is billed, or 0 for the user's premium
+}
+
+// An offer is a subscription that is for sale.
+type offer struct {
+	plan                      string // empty for premium
+	title, currency, interval string
+	price                     int64
+	reference, returnPath     string
+	check                     func(*pb.PremiumBilling) error // rejects a buyer who already has it
 }
 
 // A snapshot is a user's billing state, as fetched from the provider.
@@ -35,53 +45,70 @@ type snapshot struct {
 	checkoutURL string // set while a checkout is open
 }
 
-// subscribe returns the user's open checkout, or creates one. A user cannot pay twice, because a URL is
-// revealed only after its checkout is stored, and a stored checkout is replaced only after it has closed.
 func (op *operation) subscribe(caller entity.Caller, origin string) (*pb.SubscribePremiumResponse, error) {
-	if op.tenant.Policy.Premium.Price == 0 {
+	plan := op.tenant.Policy.Premium
+	if plan.Price == 0 {
 		return nil, errPremiumNotForSale
 	}
+	link, err := op.openCheckout(caller.Number, offer{
+		title: "Premium", price: plan.Price, currency: plan.Currency, interval: plan.Interval,
+		reference: fmt.Sprint(referencePrefix, caller.Number), returnPath: "/#/settings/premium",
+		check: func(billing *pb.PremiumBilling) error {
+			status, err := invoke.Call[*pb.GetPremiumResponse](op.ctx, op.node, op.Registry, caller, &pb.GetPremiumRequest{})
+			if status.GetActive() || billing.GetState() == pb.PremiumBilling_RENEWING {
+				return errPremiumAlreadyActive
+			}
+			return err
+		},
+	}, origin)
+	return &pb.SubscribePremiumResponse{Url: link}, err
+}
+
+// openCheckout returns the URL of the open checkout, or creates one. A user cannot pay twice, because a URL is
+// revealed only after its checkout is stored, and a stored checkout is replaced only after it has closed.
+func (op *operation) openCheckout(user uint64, o offer, origin string) (string, error) {
 	for range maxAttempts {
-		current, err := op.refresh(caller.Number)
-		if err != nil {
-			return nil, err
+		current, err := op.refresh(user)
+		if err == nil {
+			err = o.check(current.billing)
 		}
-		status, err := invoke.Call[*pb.GetPremiumResponse](op.ctx, op.node, op.Registry, caller, &pb.GetPremiumRequest{})
 		switch {
 		case err != nil:
-			return nil, err
-		case status.Active || current.billing.GetState() == pb.PremiumBilling_RENEWING:
-			return nil, errPremiumAlreadyActive
-		case current.checkoutURL != "":
-			return &pb.SubscribePremiumResponse{Url: current.checkoutURL}, nil
+			return "", err
+		case current.checkoutURL != "" && current.billing.Plan == o.plan:
+			return current.checkoutURL, nil
+		case current.checkoutURL != "": // The buyer has chosen another plan.
+			if _, err := op.provider.Cancel(op.ctx, current.billing.CheckoutId); err != nil {
+				return "", err
+			}
+			continue
 		}
-		checkout, err := op.createCheckout(caller.Number, current.billing.GetCustomerId(), origin)
+		checkout, err := op.createCheckout(o, current.billing.GetCustomerId(), origin)
 		if err != nil {
-			return nil, err
+			return "", err
 		}
-		stored, err := op.store(caller.Number, current.version, &pb.PremiumBilling{State: pb.PremiumBilling_AWAITING_CHECKOUT, CheckoutId: checkout.ID})
+		stored, err := op.store(user, current.version, &pb.PremiumBilling{State: pb.PremiumBilling_AWAITING_CHECKOUT, CheckoutId: checkout.ID, Plan: o.plan})
 		if err != nil {
-			return nil, err
+			return "", err
 		}
 		if stored {
-			return &pb.SubscribePremiumResponse{Url: checkout.URL}, nil
+			return checkout.URL, nil
 		}
 	}
-	return nil, errTooManyPremiumRequests
+	return "", errTooManyPremiumRequests
 }
 
 // createCheckout first deletes the previous customer, if any, so that a past-due subscription cannot recover.
-func (op *operation) createCheckout(user uint64, previousCustomer, origin string) (*payment.Checkout, error) {
+func (op *operation) createCheckout(o offer, previousCustomer, origin string) (*payment.Checkout, error) {
 	if previousCustomer != "" {
 		if err := op.provider.DeleteCustomer(op.ctx, previousCustomer); err != nil {
 			return nil, err
 		}
 	}
-	plan, base := op.tenant.Policy.Premium, strings.TrimRight(op.PublicURL(op.tenant.Name), "/")
+	base := strings.TrimRight(op.PublicURL(op.tenant.Name), "/")
 	return op.provider.CreateCheckout(op.ctx, payment.CheckoutRequest{
-		Reference: fmt.Sprint(referencePrefix, user), Title: "Premium",
-		Amount: plan.Price, Currency: plan.Currency, Interval: plan.Interval,
-		ReturnURL: returnOrigin(base, origin) + "/#/settings/premium", WebhookURL: base + webhookPath + op.tenant.Name,
+		Reference: o.reference, Title: o.title, Amount: o.price, Currency: o.currency, Interval: o.interval,
+		ReturnURL: returnOrigin(base, origin) + o.returnPath, WebhookURL: base + webhookPath + op.tenant.Name,
 	})
 }
 
@@ -99,14 +126,14 @@ func isLoopback(origin string) bool {
 	return err == nil && (u.Hostname() == "localhost" || net.ParseIP(u.Hostname()).IsLoopback())
 }
 
-func (op *operation) setRenewal(user uint64, renews bool) error {
+func (op *operation) setRenewal(user uint64, renews bool, notFound error) error {
 	current, err := op.refresh(user)
 	if err != nil {
 		return err
 	}
 	switch billing := current.billing; {
 	case billing.GetSubscriptionId() == "":
-		return errPremiumSubscriptionNotFound
+		return notFound
 	case billing.State == pb.PremiumBilling_PAST_DUE && !renews: // End it now, because no paid time is left.
 		err = op.provider.DeleteCustomer(op.ctx, billing.CustomerId)
 	default:
@@ -121,7 +148,7 @@ func (op *operation) setRenewal(user uint64, renews bool) error {
 // refresh fetches and stores the state of the user's checkout or subscription.
 func (op *operation) refresh(user uint64) (snapshot, error) {
 	for range maxAttempts {
-		old, err := call[*pb.LoadPremiumBillingResponse](op, &pb.LoadPremiumBillingRequest{User: user})
+		old, err := op.load(user)
 		if err != nil || old.Billing.GetState() == 0 {
 			return snapshot{billing: old.GetBilling(), version: old.GetVersion()}, err
 		}
@@ -155,11 +182,11 @@ func (op *operation) fetch(old *pb.PremiumBilling) (billing *pb.PremiumBilling, 
 	if err != nil {
 		return nil, "", err
 	}
-	return billingOf(subscription), "", nil
+	return billingOf(subscription, old.Plan), "", nil
 }
 
-func billingOf(s *payment.Subscription) *pb.PremiumBilling {
-	billing := &pb.PremiumBilling{CustomerId: s.Customer, SubscriptionId: s.ID}
+func billingOf(s *payment.Subscription, plan string) *pb.PremiumBilling {
+	billing := &pb.PremiumBilling{CustomerId: s.Customer, SubscriptionId: s.ID, Plan: plan}
 	switch {
 	case s.Ended:
 		billing.SubscriptionId = ""
@@ -173,7 +200,24 @@ func billingOf(s *payment.Subscription) *pb.PremiumBilling {
 	return billing
 }
 
+func (op *operation) load(user uint64) (*pb.LoadPremiumBillingResponse, error) {
+	if op.app == 0 {
+		return call[*pb.LoadPremiumBillingResponse](op, &pb.LoadPremiumBillingRequest{User: user})
+	}
+	developer, err := call[*pb.LoadDeveloperResponse](op, &pb.LoadDeveloperRequest{User: user})
+	for _, app := range developer.GetApps() {
+		if app.Number == op.app {
+			return &pb.LoadPremiumBillingResponse{Billing: app.Billing, Version: app.Version}, nil
+		}
+	}
+	return &pb.LoadPremiumBillingResponse{}, err
+}
+
 func (op *operation) store(user, version uint64, billing *pb.PremiumBilling) (stored bool, err error) {
+	if op.app != 0 {
+		resp, err := call[*pb.StoreAppBillingResponse](op, &pb.StoreAppBillingRequest{User: user, Number: op.app, Version: version, Billing: billing})
+		return resp.GetStored(), err
+	}
 	resp, err := call[*pb.StorePremiumBillingResponse](op, &pb.StorePremiumBillingRequest{User: user, Version: version, Billing: billing})
 	return resp.GetStored(), err
 }

@@ -10,6 +10,10 @@ var (
 		"you already have Premium")
 	errPremiumSubscriptionNotFound = entity.DefineError(entity.NotFound, "premium_subscription_not_found",
 		"you have no Premium subscription")
+	errAppAlreadySubscribed = entity.DefineError(entity.Conflict, "app_already_subscribed",
+		"this app already has a subscription; you can choose another plan when it ends")
+	errAppSubscriptionNotFound = entity.DefineError(entity.NotFound, "app_subscription_not_found",
+		"this app has no subscription")
 	errPremiumBillingUnavailable = entity.DefineError(entity.Overloaded, "premium_billing_unavailable",
 		"the payment provider is unavailable; try again later")
 	errTooManyPremiumRequests = entity.DefineError(entity.Exhausted, "too_many_premium_requests",

@@ -1,4 +1,4 @@
-// Package premium sells premium subscriptions through the operator's payment provider.
+// Package premium sells premium and the paid plans of apps through the operator's payment provider.
 //
 // The provider is the source of truth. Every request, webhook and daily poll fetches the current state
 // from it, and stores that with a compare-and-swap. Repeated or reordered webhooks are therefore harmless,
@@ -92,7 +92,7 @@ func (s *Service) Answer(from *httpapi.RequestInfo, req proto.Message) (resp pro
 		case *pb.SubscribePremiumRequest:
 			resp, err = op.subscribe(from.Caller, from.Header("Origin"))
 		case *pb.SetPremiumRenewalRequest:
-			resp, err = &pb.SetPremiumRenewalResponse{}, op.setRenewal(from.Caller.Number, req.Renews)
+			resp, err = &pb.SetPremiumRenewalResponse{}, op.setRenewal(from.Caller.Number, req.Renews, errPremiumSubscriptionNotFound)
 		case *pb.RefreshPremiumRequest:
 			resp = &pb.RefreshPremiumResponse{}
 			_, err = op.refresh(from.Caller.Number)
@@ -113,7 +113,10 @@ func (s *Service) serveWebhook(x *httpapi.Exchange) *httpapi.Problem {
 		}
 		number, ours := strings.CutPrefix(event.Reference, referencePrefix)
 		user, err := strconv.ParseUint(number, 10, entity.NumberBits)
-		if !ours || err != nil {
+		if !ours {
+			_, err = fmt.Sscanf(event.Reference, appReference, &user, &op.app)
+		}
+		if err != nil {
 			return nil // The account can also sell other products.
 		}
 		_, err = op.refresh(user)
@@ -158,7 +161,7 @@ func (s *Service) run(t *tenancy.Tenant, do func(*operation) error) error {
 	defer cancel()
 	account := s.Account(t)
 	isFake := account.URL != "" // It listens on a private address.
-	err := do(&operation{s, ctx, t, payment.New(account, s.Pool.Transport(uint32(t.Number), isFake))})
+	err := do(&operation{Service: s, ctx: ctx, tenant: t, provider: payment.New(account, s.Pool.Transport(uint32(t.Number), isFake))})
 	if _, public := errors.AsType[*entity.Error](err); public || err == nil {
 		return err
 	}

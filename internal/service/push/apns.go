@@ -48,6 +48,9 @@ func (a *apns) send(ctx context.Context, p *payload) sendResult {
 	if p.shows() {
 		n.Priority = apns2.PriorityHigh
 	}
+	if usesPushKit(p) && p.shows() { // iOS terminates an app that gets a VoIP push and reports no new call.
+		n.DeviceToken, n.Topic, n.PushType = p.Address.VoipToken, a.topic+".voip", apns2.PushTypeVOIP
+	}
 	var response *apns2.Response
 	bearer := a.token.GenerateIfExpired()
 	result := a.net.do(ctx, true, func(c *http.Client) (err error) {
@@ -76,14 +79,20 @@ func (a *apns) expire(bearer string) {
 	}
 }
 
+// usesPushKit reports whether the notification is for a call that the app displays with CallKit.
+func usesPushKit(p *payload) bool { return p.isCall() && p.Address.VoipToken != "" }
+
 // apnsPayload returns the request body. Only a running app can remove a notification, so a
 // retraction also replaces the text, without a sound.
 func apnsPayload(p *payload) *aps.Payload {
 	n, body := p.Notification, aps.NewPayload().Custom("kith", json.RawMessage(p.text))
+	if usesPushKit(p) && p.shows() {
+		return body
+	}
 	if p.counted {
 		body.Badge(int(n.Badge))
 	}
-	if n.Body != "" {
+	if n.Body != "" && !usesPushKit(p) {
 		body.AlertTitle(n.Title).AlertBody(n.Body).ThreadID(n.Tag)
 	}
 	switch {

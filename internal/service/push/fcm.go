@@ -74,7 +74,7 @@ func (f *fcm) send(ctx context.Context, p *payload) sendResult {
 	if p.shows() { // FCM penalizes apps whose high-priority messages display nothing.
 		android["priority"] = "HIGH"
 	}
-	if p.Tags <= maxCollapseKeys {
+	if p.Tags <= maxCollapseKeys && !p.isCall() { // FCM delays collapsible messages by minutes after a burst.
 		android["collapse_key"] = p.CollapseKey
 	}
 	body, err := compact(map[string]any{"message": map[string]any{

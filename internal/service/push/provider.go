@@ -16,8 +16,8 @@ import (
 )
 
 const (
-	// show is the notification type that displays an alert, as opposed to retracting one.
-	show = "show"
+	// retract is the notification type that removes an alert, as opposed to displaying one.
+	retract = "retract"
 	// timeToLive is how long, by default, a provider keeps a notification for an offline device. It is
 	// FCM's maximum.
 	timeToLive = 28 * 24 * time.Hour
@@ -40,7 +40,10 @@ type payload struct {
 	counted bool   // whether Notification.Badge is valid
 }
 
-func (p *payload) shows() bool { return p.Notification.Type == show }
+func (p *payload) shows() bool { return p.Notification.Type != retract }
+
+// isCall reports whether the notification starts or stops the ringing for a call.
+func (p *payload) isCall() bool { return p.Notification.CallId != 0 }
 
 // ttl returns how long the provider should keep the notification for an offline device.
 func (p *payload) ttl() time.Duration {

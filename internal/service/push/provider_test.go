@@ -84,6 +84,11 @@ func TestFCM_RequestFormat(t *testing.T) {
 	wantJSON(t, r.body, fmt.Sprintf(`{"message":{"token":"bob:APA91","data":{"kith":%q},"android":{"priority":"HIGH","ttl":"2419200s","collapse_key":%q}}}`,
 		shownJSON(id, seq, "Lunch?", 1), sent.Message.Android.Key))
 
+	fx.call("ann", &pb.JoinCallRequest{ConversationId: id})
+	if body := s.next().reply(http.StatusOK, "{}").body; !regexp.MustCompile(`"android":{"priority":"HIGH","ttl":"\d\d?s"}`).Match(body) {
+		t.Errorf("a call sent %s, want high priority, a short TTL and no collapse key", body)
+	}
+
 	fx.say(id, "the access token is used again")
 	s.next().reply(http.StatusNotFound, `{"error":{"code":404,"status":"NOT_FOUND","details":[
 		{"@type":"type.googleapis.com/google.firebase.fcm.v1.FcmError","errorCode":"UNREGISTERED"}]}}`).wantHeader(t, "Authorization", "Bearer ya29.x")
@@ -105,13 +110,7 @@ func TestFCM_RequestFormat(t *testing.T) {
 // The format is that of developer.apple.com/documentation/usernotifications/sending-notification-requests-to-apns.
 func TestAPNs_RequestFormat(t *testing.T) {
 	t.Parallel()
-	s := newFakeProvider(t, true)
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	must(t, err)
-	fx := newFixture(t, Config{APNs: APNs{KeyFile: inFile(t, inPEM(t, key)), KeyID: "ABC123DEFG", TeamID: "DEF123GHIJ", Topic: "example.acme"}}, func(w *Worker) {
-		s.trusted(w)
-		w.tenant(1).providers[pb.PushAddress_APNS].(*apns).url = s.URL
-	})
+	fx, s, key := newAPNsFixture(t)
 	fx.register("bob", &pb.PushAddress{Provider: pb.PushAddress_APNS, Token: "00FC13AD"})
 	id := fx.direct("bob")
 	seq := fx.say(id, "Lunch?")
@@ -141,6 +140,66 @@ func TestAPNs_RequestFormat(t *testing.T) {
 	if fx.counted("apns", gone, 1); fx.registered("bob") {
 		t.Error("a token that is unregistered was kept")
 	}
+}
+
+func newAPNsFixture(t *testing.T) (*fixture, *fakeProvider, *ecdsa.PrivateKey) {
+	t.Helper()
+	s := newFakeProvider(t, true)
+	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	must(t, err)
+	fx := newFixture(t, Config{APNs: APNs{KeyFile: inFile(t, inPEM(t, key)), KeyID: "ABC123DEFG", TeamID: "DEF123GHIJ", Topic: "example.acme"}}, func(w *Worker) {
+		s.trusted(w)
+		w.tenant(1).providers[pb.PushAddress_APNS].(*apns).url = s.URL
+	})
+	return fx, s, key
+}
+
+func TestAPNs_OnlyRingingUsesVoIPToken(t *testing.T) {
+	t.Parallel()
+	fx, s, _ := newAPNsFixture(t)
+	want := func(token, topic, pushType, priority string, alerts bool) {
+		t.Helper()
+		r := s.next().reply(http.StatusOK, "")
+		r.wantHeader(t, "apns-topic", topic)
+		r.wantHeader(t, "apns-push-type", pushType)
+		r.wantHeader(t, "apns-priority", priority)
+		if r.URL.Path != "/3/device/"+token || strings.Contains(string(r.body), `"alert"`) != alerts {
+			t.Errorf("sent %s to %s, want token %s and alert = %t", r.body, r.URL.Path, token, alerts)
+		}
+	}
+	fx.register("bob", &pb.PushAddress{Provider: pb.PushAddress_APNS, Token: "0A", VoipToken: "0B"})
+	id := fx.direct("bob")
+	fx.call("ann", &pb.JoinCallRequest{ConversationId: id})
+	want("0b", "example.acme.voip", "voip", "10", false)
+	fx.call("bob", &pb.JoinCallRequest{ConversationId: id})
+	want("0a", "example.acme", "alert", "5", false)
+	fx.say(id, "Lunch?")
+	want("0a", "example.acme", "alert", "10", true)
+
+	fx.register("cat", &pb.PushAddress{Provider: pb.PushAddress_APNS, Token: "0C"})
+	fx.call("ann", &pb.JoinCallRequest{ConversationId: fx.direct("cat")})
+	want("0c", "example.acme", "alert", "10", true)
+}
+
+func TestWebhook_RingsWithoutDelay(t *testing.T) {
+	t.Parallel()
+	s, secret := newFakeProvider(t, false), "whsec_"+strings.Repeat("c2VjcmV0", 6)
+	fx := newFixture(t, Config{Wait: maxWait, Webhook: Webhook{URL: s.URL, Secret: secret, InsecureHTTP: true, InsecurePrivateAddresses: true}}, nil)
+	fx.register("bob", &pb.PushAddress{Provider: pb.PushAddress_WEBHOOK, Token: "huawei:1"})
+	fx.call("bob", &pb.SetPushSettingsRequest{Settings: &pb.PushSettings{Language: "zh"}})
+	id := fx.direct("bob")
+	fx.say(id, "This message is delayed.")
+	call := fx.call("ann", &pb.JoinCallRequest{ConversationId: id, Video: true}).(*pb.JoinCallResponse).Call
+
+	var got struct {
+		Type string
+		Data struct{ Notification json.RawMessage }
+	}
+	if must(t, json.Unmarshal(s.next().reply(http.StatusOK, "").body, &got)); got.Type != "push.ring" {
+		t.Errorf("type = %q, want push.ring", got.Type)
+	}
+	wantJSON(t, got.Data.Notification, fmt.Sprintf(`{"type":"ring","tag":"call:%d","conversation_id":%[1]d,"title":"ann","body":"视频来电",
+		"badge":1,"call_id":%d,"video":true,"expires_at":%d,"language":"zh"}`, id, call.CallId, call.StartedAt+45_000))
 }
 
 func TestWebhook_SignedWithTotalBadge(t *testing.T) {
@@ -190,7 +249,7 @@ func TestConfig_Invalid(t *testing.T) {
 func TestTranslations_AreComplete(t *testing.T) {
 	t.Parallel()
 	phrase := regexp.MustCompile(`(?:return|return "",|Message +=|phrase:) "([A-Z][^"]+)"`)
-	for _, file := range []string{"compose.go", "conversations.go", "security.go"} {
+	for _, file := range []string{"calls.go", "compose.go", "conversations.go", "security.go"} {
 		source, err := os.ReadFile("../../../actors/feature/push/" + file)
 		must(t, err)
 		all := phrase.FindAllStringSubmatch(string(source), -1)

@@ -143,7 +143,7 @@ func (w *Worker) attempt(s *sender) *pb.RecordPushResultRequest {
 		report.Outcome, report.RetryAfterSeconds = pb.RecordPushResultRequest_FAILED, a.afterSeconds
 	case a.outcome == refused:
 		report.Outcome = pb.RecordPushResultRequest_REFUSED
-	case a.outcome == accepted && composed.Notification.Type == show:
+	case a.outcome == accepted && composed.Notification.Type != retract:
 		report.Outcome, report.Seq = pb.RecordPushResultRequest_SHOWN, composed.Notification.Seq
 	case a.outcome == accepted:
 		report.Outcome = pb.RecordPushResultRequest_RETRACTED

@@ -75,6 +75,9 @@ func (w *webPush) post(c *http.Client, endpoint *url.URL, p *payload) error {
 	if p.shows() {
 		options.Urgency = webpush.UrgencyHigh
 	}
+	if p.isCall() { // Chrome's push service is FCM, which can delay collapsible messages.
+		options.Topic = ""
+	}
 	to := &webpush.Subscription{Endpoint: endpoint.String(), Keys: webpush.Keys{Auth: p.Address.Auth, P256dh: p.Address.P256Dh}}
 	_, err := webpush.SendNotification(slices.Clip(p.text), to, options) // The library appends to the text.
 	return err

@@ -82,7 +82,7 @@ func TestPool_HangingServicesDelayNoOthers(t *testing.T) {
 	id := fx.group(members...)
 	for _, text := range []string{"one", "two", "three"} {
 		fx.say(id, text)
-		well.next().want(t, show, "ann: "+text).reply(http.StatusCreated, "")
+		well.next().want(t, "show", "ann: "+text).reply(http.StatusCreated, "")
 	}
 	if got := len(hanging.requests); got > maxProbes {
 		t.Errorf("the service that hangs has %d requests, want at most %d", got, maxProbes)
@@ -197,7 +197,7 @@ func TestPool_DeviceMovesWithItsService(t *testing.T) {
 	second := fx.say(id, "second")
 	fx.until("it is owed", func() bool { return fx.queue("bob").Notices[0].Through == second })
 	first.reply(http.StatusCreated, "")
-	other.next().want(t, show, "second")
+	other.next().want(t, "show", "second")
 	fx.worker.mu.Lock()
 	defer fx.worker.mu.Unlock()
 	if got := fx.worker.senders[deviceKey{tenant: fx.tenant, user: "bob", device: "phone"}].pool.key.service; "http://"+got != other.URL {
@@ -218,7 +218,7 @@ func TestWorker_CoalescesBurst(t *testing.T) {
 	}
 	fx.until("all are owed", func() bool { return fx.queue("bob").Notices[0].Through == last })
 	first.reply(http.StatusCreated, "")
-	s.next().want(t, show, "number 19").reply(http.StatusCreated, "")
+	s.next().want(t, "show", "number 19").reply(http.StatusCreated, "")
 	fx.counted("web_push", accepted, 2)
 }
 
@@ -243,16 +243,16 @@ func TestWorker_RestartNeitherLosesNorRepeats(t *testing.T) {
 	fx.register("bob", subscription(s.URL))
 	direct, group := fx.direct("bob"), fx.group("bob")
 	fx.say(direct, "before")
-	s.next().want(t, show, "before").reply(http.StatusCreated, "")
+	s.next().want(t, "show", "before").reply(http.StatusCreated, "")
 	fx.counted("web_push", accepted, 1)
 
 	fx.worker.Stop(t.Context())
 	fx.say(group, "while it stops")
 	fx.stop()
 	fx.start()
-	s.next().want(t, show, "ann: while it stops").reply(http.StatusCreated, "")
+	s.next().want(t, "show", "ann: while it stops").reply(http.StatusCreated, "")
 	fx.say(direct, "after")
-	s.next().want(t, show, "after").reply(http.StatusCreated, "")
+	s.next().want(t, "show", "after").reply(http.StatusCreated, "")
 }
 
 func TestWorker_DefersRecentMessages(t *testing.T) {

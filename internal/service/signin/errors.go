@@ -4,6 +4,8 @@ import "kith/actors/entity"
 
 // Errors that clients can receive.
 var (
+	errUserExists = entity.DefineError(entity.Conflict, "user_exists",
+		"user {user} already exists")
 	errSignInAddressTooLong = entity.DefineError(entity.TooLarge, "sign_in_address_too_long",
 		"an email address or phone number can be at most {limit} characters long")
 	errInvalidEmail = entity.DefineError(entity.Invalid, "invalid_email",

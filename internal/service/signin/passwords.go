@@ -55,15 +55,17 @@ type hashPool struct {
 	queue, cores chan struct{}
 	reserve      chan struct{} // the queue of devices that are known or signed in
 	throttled    chan struct{} // the queue of addresses that have exceeded usualTries
+	backends     chan struct{} // the Users.SetPassword calls that compete with sign-ins for cores
 	tries        ratelimit.Buckets[netip.Prefix]
 	addresses    *ratelimit.Addresses // limits each address to an eighth of the queue
 }
 
 func newHashPool() *hashPool {
+	cores := max(1, runtime.GOMAXPROCS(0)/4)
 	return &hashPool{
 		queue: make(chan struct{}, maxHashQueue), reserve: make(chan struct{}, maxHashQueue),
 		throttled: make(chan struct{}, maxHashQueue/2), tries: ratelimit.NewBuckets[netip.Prefix](),
-		cores: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/4)), addresses: ratelimit.NewAddresses(maxHashQueue / 8),
+		cores: make(chan struct{}, cores), backends: make(chan struct{}, cores), addresses: ratelimit.NewAddresses(maxHashQueue / 8),
 	}
 }
 
@@ -84,6 +86,11 @@ func (h *hashPool) do(ctx context.Context, from netip.Addr, known bool, hash fun
 	default:
 		return errPasswordHashingOverloaded
 	}
+	return h.run(ctx, hash)
+}
+
+// run waits for a core, and calls hash.
+func (h *hashPool) run(ctx context.Context, hash func() error) error {
 	select {
 	case h.cores <- struct{}{}:
 	case <-ctx.Done():

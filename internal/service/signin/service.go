@@ -73,7 +73,7 @@ type Deps struct {
 // A Tenant holds the settings of a tenant that uses the built-in sign-in.
 type Tenant struct {
 	Config
-	// TokensOnly disables every method except Users.Token.
+	// TokensOnly disables every method except those of worksWithoutAccounts.
 	TokensOnly bool
 
 	Name     string
@@ -104,6 +104,7 @@ type tenant struct {
 	emails                                      ticketCodec // encrypts stored email addresses
 	providers                                   map[string]*provider
 	mailUpstream, phoneUpstream, breachUpstream upstream
+	hashTurn                                    chan struct{} // held during Users.SetPassword
 }
 
 // New returns a Service.
@@ -122,7 +123,7 @@ func New(deps Deps) *Service {
 }
 
 // newTenant returns nil if the tenant does not use the built-in sign-in.
-func (s *Service) newTenant(of *tenancy.Tenant, _ *tenant) *tenant {
+func (s *Service) newTenant(of *tenancy.Tenant, old *tenant) *tenant {
 	t := s.Settings(of)
 	if t == nil {
 		return nil
@@ -132,6 +133,9 @@ func (s *Service) newTenant(of *tenancy.Tenant, _ *tenant) *tenant {
 		mailUpstream:   newUpstream("mail", "the email server"),
 		phoneUpstream:  newUpstream("phone", "the SMS and call service"),
 		breachUpstream: newUpstream("breached_passwords", "the breached password service"),
+	}
+	if ready.hashTurn = make(chan struct{}, 1); old != nil {
+		ready.hashTurn = old.hashTurn
 	}
 	ready.emails = newTicketCodec(ready.tickets.mac("email addresses", nil))
 	for name, p := range t.Providers {
@@ -194,6 +198,8 @@ func (s *Service) Answer(from *httpapi.RequestInfo, req proto.Message) (proto.Me
 		return rq.findUser(req)
 	case *pb.UserTokenRequest:
 		return rq.userToken(req)
+	case *pb.SetUserPasswordRequest:
+		return rq.setUserPassword(req)
 	}
 	return nil, fmt.Errorf("no handler for %T", req)
 }
@@ -203,8 +209,7 @@ func (rq *request) admit(req proto.Message) error {
 	if r, ok := req.(interface{ GetInstallation() *pb.Installation }); ok {
 		rq.installation = r.GetInstallation()
 	}
-	_, forToken := req.(*pb.UserTokenRequest)
-	if rq.tenant = rq.findTenant(rq.installation.GetTenant()); rq.tenant == nil || rq.TokensOnly && !forToken {
+	if rq.tenant = rq.findTenant(rq.installation.GetTenant()); rq.tenant == nil || rq.TokensOnly && !worksWithoutAccounts(req) {
 		return errSignInNotEnabled
 	}
 	if rq.suspended {
@@ -228,6 +233,16 @@ func (rq *request) admit(req proto.Message) error {
 	return rq.spend(rq.requestBudget())
 }
 
+// worksWithoutAccounts reports whether a tenant whose backend manages its users can call a method. A user with
+// a password needs Credentials.Confirm to delete their account.
+func worksWithoutAccounts(req proto.Message) bool {
+	switch req.(type) {
+	case *pb.UserTokenRequest, *pb.SetUserPasswordRequest, *pb.ConfirmIdentityRequest:
+		return true
+	}
+	return false
+}
+
 // findTenant returns the authenticated caller's tenant, or else the named tenant. If name is empty, it
 // returns the tenant that matches the request's host, or else the only configured tenant with accounts.
 // It returns nil if there is no unique match.
@@ -241,9 +256,9 @@ func (rq *request) findTenant(name string) *tenant {
 	atServer := hostOf(rq.Page()) == rq.Host
 	return rq.tenants.Of(cmp.Or(
 		rq.onlyTenant(func(t *tenancy.Tenant) bool {
-			return t.Host != "" && t.Host == rq.Host || t.Host == "" && atServer && !t.Stored
+			return t.Host != "" && t.Host == rq.Host || t.Host == "" && atServer && t.CanBeDefault()
 		}),
-		rq.onlyTenant(func(t *tenancy.Tenant) bool { return !t.Stored })))
+		rq.onlyTenant((*tenancy.Tenant).CanBeDefault)))
 }
 
 // onlyTenant returns the one matching tenant with accounts, or nil if there are none or several.

@@ -81,19 +81,32 @@ func (rq *request) refresh(req *pb.RefreshRequest) (*pb.RefreshResponse, error) 
 }
 
 func (rq *request) userToken(req *pb.UserTokenRequest) (*pb.UserTokenResponse, error) {
-	most := min(24*time.Hour, entity.TokenMaxTTL.Of(rq.Policy))
-	life := cmp.Or(time.Duration(req.ExpiresIn)*time.Second, min(most, accessTTL.Of(rq.Policy)))
-	switch {
-	case !entity.ValidUserID(req.UserId):
-		return nil, entity.ErrInvalidUserID.With("user_id")
-	case !entity.ValidDevice(req.DeviceId):
-		return nil, entity.ErrInvalidDeviceID
-	case life > most:
-		return nil, errExpiresInTooLarge.With(int(most.Seconds()))
-	}
-	if _, err := call[*pb.ActAsUserResponse](rq, entity.KeyCaller(rq.Number, rq.Caller.Key(), req.UserId), &pb.ActAsUserRequest{Method: "Users.Token"}); err != nil {
+	life, err := rq.validateTokenRequest(req)
+	if err != nil {
 		return nil, err
 	}
-	token, err := rq.mint(req.UserId, req.DeviceId, rq.Node.Now().Unix(), life)
+	token, err := rq.issueToken(entity.KeyCaller(rq.Number, rq.Caller.Key(), req.UserId), req.DeviceId, life)
 	return &pb.UserTokenResponse{AccessToken: token}, err
+}
+
+func (rq *request) validateTokenRequest(req *pb.UserTokenRequest) (life time.Duration, err error) {
+	most := entity.TokenMaxTTL.Of(rq.Policy)
+	life = cmp.Or(time.Duration(req.ExpiresIn)*time.Second, min(most, accessTTL.Of(rq.Policy)))
+	switch {
+	case !entity.ValidUserID(req.UserId):
+		return 0, entity.ErrInvalidUserID.With("user_id")
+	case !entity.ValidDevice(req.DeviceId):
+		return 0, entity.ErrInvalidDeviceID
+	case life > most:
+		return 0, errExpiresInTooLarge.With(int(most.Seconds()))
+	}
+	return life, nil
+}
+
+// issueToken returns a token for the user that a server key acts as, and records it in their security log.
+func (rq *request) issueToken(key entity.Caller, device string, life time.Duration) (string, error) {
+	if _, err := call[*pb.ActAsUserResponse](rq, key, &pb.ActAsUserRequest{Method: "Users.Token", TokenSeconds: uint32(life / time.Second)}); err != nil {
+		return "", err
+	}
+	return rq.mint(key.User, device, rq.Node.Now().Unix(), life)
 }

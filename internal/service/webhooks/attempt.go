@@ -30,10 +30,11 @@ const (
 	attemptTimeout = 10 * time.Second
 )
 
-// An endpoint is one tenant's webhook. It is immutable.
+// An endpoint is one tenant's webhook or callback. It is immutable.
 type endpoint struct {
 	hook      outbound.Webhook
-	tenant    string // the tenant's name
+	rule      outbound.Callback // zero for a webhook
+	tenant    string            // the tenant's name
 	url       string
 	agent     string
 	transport *http.Transport
@@ -41,7 +42,7 @@ type endpoint struct {
 }
 
 // attempt tries once to deliver an event.
-func (w *Worker) attempt(e *endpoint, event entity.JournalEntry) (how outcome, err error) {
+func (w *Worker) attempt(tq *tenantQueue, e *endpoint, event entity.JournalEntry) (how outcome, err error) {
 	if e == nil {
 		return unconfigured, nil
 	}
@@ -65,7 +66,7 @@ func (w *Worker) attempt(e *endpoint, event entity.JournalEntry) (how outcome, e
 		return unreadable, err
 	}
 	how, a.Status, err = e.post(ctx, messageID(event.Ref.ID, shown.Event), body, io.Discard)
-	w.recordAttempt(event.Ref.Tenant, a, err)
+	w.recordAttempt(tq, a, err)
 	if err != nil && w.group.GraceContext().Err() != nil {
 		return interrupted, errStopping
 	}

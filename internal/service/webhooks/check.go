@@ -51,8 +51,8 @@ type senderChecks struct {
 	turn   chan struct{} // a semaphore, held while a check is in flight
 }
 
-// Answer asks a tenant's webhook whether a message may be sent. It returns immediately, and calls done
-// when the check completes.
+// Answer asks a tenant's webhook or pre-send callbacks whether a message may be sent. It returns
+// immediately, and calls done when the check completes.
 func (w *Worker) Answer(q *entity.PendingAsk, done func()) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -62,9 +62,14 @@ func (w *Worker) Answer(q *entity.PendingAsk, done func()) {
 		theirs = &senderChecks{turn: make(chan struct{}, 1)}
 	}
 	tq := w.queue(q.To.Tenant)
+	preSend, isCallback := q.Req.(*pb.PreSendRequest)
 	full := w.checks >= maxChecks+reservedChecks || w.checks >= maxChecks && tq.checking >= maxReservedPerTenant
-	if w.stopped || full || w.checks >= maxChecks/2 && theirs.checks >= maxSenderChecksBusy {
-		q.Answer(&pb.CheckMessageResponse{Busy: true}, nil)
+	if w.stopped || isCallback && w.node == nil || full || w.checks >= maxChecks/2 && theirs.checks >= maxSenderChecksBusy {
+		if isCallback {
+			q.Answer(&pb.PreSendResponse{Busy: true}, nil)
+		} else {
+			q.Answer(&pb.CheckMessageResponse{Busy: true}, nil)
+		}
 		go done() // The goroutine exits when done returns.
 		return
 	}
@@ -72,9 +77,13 @@ func (w *Worker) Answer(q *entity.PendingAsk, done func()) {
 	theirs.checks++
 	w.senders[from] = theirs
 	tq.checking++
-	w.group.Go(func() { // Exits within checkQueueTimeout plus checkTimeout.
-		var resp *pb.CheckMessageResponse
+	w.group.Go(func() { // Exits within checkQueueTimeout plus checkTimeout, or within preSendTimeout.
+		var resp entity.Message
 		err := w.group.Try(func() (err error) {
+			if isCallback {
+				resp = w.preSend(q.To.Tenant, preSend)
+				return nil
+			}
 			resp, err = w.checkInTurn(tq, q, theirs)
 			return err
 		})
@@ -207,9 +216,14 @@ func parseVerdict(answer []byte) (*pb.CheckMessageResponse, error) {
 	if len(bytes.TrimSpace(answer)) > 0 && err != nil || len(fields) > 0 && fields["refused"] == nil && !said.Refused {
 		return nil, errors.New("the endpoint's check response is not a JSON object with refused and reason")
 	}
-	reason := strings.ToValidUTF8(said.Reason, "�")
+	return &pb.CheckMessageResponse{Refused: said.Refused, Reason: shortReason(said.Reason)}, nil
+}
+
+// shortReason returns an endpoint's reason as valid UTF-8 of limited length.
+func shortReason(reason string) string {
+	reason = strings.ToValidUTF8(reason, "�")
 	if utf8.RuneCountInString(reason) > maxReasonLength {
 		reason = string([]rune(reason)[:maxReasonLength]) + "…"
 	}
-	return &pb.CheckMessageResponse{Refused: said.Refused, Reason: reason}, nil
+	return reason
 }

@@ -301,5 +301,5 @@ func BenchmarkRequest(b *testing.B) {
 	part("read", func() { shown, err = r.worker.read(b.Context(), event) })
 	part("encode", func() { body, err = envelope("acme", id, shown) })
 	part("sign", func() { err = to.hook.Sign(http.Header{}, "msg", time.Now(), body) })
-	part("whole", func() { _, err = r.worker.attempt(to, event) })
+	part("whole", func() { _, err = r.worker.attempt(&r.worker.removed, to, event) })
 }

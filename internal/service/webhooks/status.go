@@ -30,6 +30,10 @@ type Attempt struct {
 	Status         int       `json:"status,omitempty"` // the HTTP status, or zero if there was no response
 	Error          string    `json:"error,omitempty"`
 	TookMs         float64   `json:"took_ms"`
+
+	// For callbacks; see httpapi.CallbackDelivery.
+	MessageID string `json:"msg_id,omitempty"`
+	Result    string `json:"result,omitempty"`
 }
 
 // Status returns the health of a tenant's webhook. ok is false if the tenant has no webhook.
@@ -64,12 +68,11 @@ func (w *Worker) Resume(t entity.Tenant) {
 	tq.events.pausedUntil, tq.checks.pausedUntil = time.Time{}, time.Time{}
 }
 
-func (w *Worker) recordAttempt(t entity.Tenant, a Attempt, err error) {
+func (w *Worker) recordAttempt(tq *tenantQueue, a Attempt, err error) {
 	if a.TookMs = float64(time.Since(a.At).Microseconds()) / 1000; err != nil {
-		a.Error = err.Error()
+		a.Result, a.Error = "failed", err.Error()
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	tq := w.queue(t)
 	tq.attempts = append(tq.attempts[max(0, len(tq.attempts)-maxRecentAttempts+1):], a)
 }

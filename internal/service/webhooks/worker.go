@@ -14,6 +14,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/invoke"
+	"kith/actors/pb"
 	"kith/actors/tenancy"
 	"kith/internal/outbound"
 	"kith/internal/workgroup"
@@ -60,6 +61,11 @@ type Config struct {
 	Log      *slog.Logger
 	Metrics  prometheus.Registerer
 	SignedAt func() time.Time // the clock for signature timestamps; defaults to time.Now
+
+	// The remaining fields are needed only for callbacks.
+	Callbacks func(*tenancy.Tenant) map[string]outbound.Callback // returns validated settings by ID
+	App       func(context.Context, entity.Tenant) (appKey, filesURL string)
+	Online    func(t entity.Tenant, userID string) bool
 }
 
 // A Worker makes one delivery attempt for each event passed to Handle. It queues events until Serve is
@@ -80,16 +86,17 @@ type Worker struct {
 
 	group *workgroup.Group // attempts and checks
 
-	mu       sync.Mutex       // guards the fields below
-	node     invoke.Submitter // nil before Serve
-	stopped  bool
-	queues   *tenancy.Slot[tenantQueue]
-	removed  tenantQueue           // for the events of removed tenants
-	backlog  map[*tenantQueue]bool // queues with waiting tasks
-	runnable []*tenantQueue        // queues that may start an attempt, in round-robin order
-	inFlight int
-	checks   int // the number of checks in progress
-	senders  map[sender]*senderChecks
+	mu        sync.Mutex       // guards the fields below
+	node      invoke.Submitter // nil before Serve
+	stopped   bool
+	queues    *tenancy.Slot[tenantQueue]
+	callbacks *tenancy.Slot[callbackQueues]
+	removed   tenantQueue           // for the events of removed tenants
+	backlog   map[*tenantQueue]bool // queues with waiting tasks
+	runnable  []*tenantQueue        // queues that may start an attempt, in round-robin order
+	inFlight  int
+	checks    int // the number of checks in progress
+	senders   map[sender]*senderChecks
 }
 
 // tenantQueue holds one tenant's pending deliveries and the health of its endpoint. Worker.mu
@@ -106,6 +113,9 @@ type tenantQueue struct {
 	events, checks health    // separate, because an endpoint may reject events but still check messages
 	checked        string    // the sender of the most recently completed check
 	attempts       []Attempt // recent attempts, oldest first
+
+	callback string // the callback's ID, or "" for the webhook
+	replay   replayState
 }
 
 // health is an endpoint's circuit breaker state for either deliveries or checks.
@@ -122,6 +132,7 @@ type health struct {
 type task struct {
 	event entity.JournalEntry
 	done  func(error)
+	room  *pb.CallbackMessage // set for a room message, which is in no log
 }
 
 var (
@@ -144,7 +155,7 @@ func New(cfg Config) (*Worker, error) {
 		return nil, fmt.Errorf("method %s is not registered", showMethod)
 	}
 	w.showAccount, w.showReport = cfg.Registry.ByName(showAccountMethod), cfg.Registry.ByName(showReportMethod) // Registered by the same feature as showMethod.
-	w.queues = tenancy.NewSlot(w.updateQueue)
+	w.queues, w.callbacks = tenancy.NewSlot(w.updateQueue), tenancy.NewSlot(w.updateCallbackQueues)
 	var err error
 	w.metrics, err = newMetrics(cfg.Metrics)
 	w.group = workgroup.New(cfg.Log)
@@ -194,15 +205,19 @@ func (w *Worker) Serve(node invoke.Submitter) {
 func (w *Worker) Handle(e entity.JournalEntry, done func(error)) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	tq := w.queue(e.Ref.Tenant)
+	w.enqueue(w.queue(e.Ref.Tenant), task{event: e, done: done}, w.maxWaiting)
+}
+
+// enqueue adds a task to a queue, or fails it if limit tasks are waiting. The caller must hold w.mu.
+func (w *Worker) enqueue(tq *tenantQueue, t task, limit int) {
 	switch {
 	case w.stopped:
-		go done(errStopping) // The goroutine exits when done returns.
-	case len(tq.waiting) >= w.maxWaiting:
+		go t.done(errStopping) // The goroutine exits when done returns.
+	case len(tq.waiting) >= limit:
 		w.count(tq, queueFull)
-		go done(errQueueFull)
+		go t.done(errQueueFull)
 	default:
-		tq.waiting = append(tq.waiting, task{e, done})
+		tq.waiting = append(tq.waiting, t)
 		w.backlog[tq] = true
 		w.metrics.waiting.Inc()
 		w.markRunnable(tq)
@@ -253,9 +268,14 @@ func (w *Worker) markRunnable(tq *tenantQueue) {
 }
 
 // ready reports whether a queue may start an attempt. Each consecutive failure lowers
-// the number of concurrent attempts by one, down to one.
+// the number of concurrent attempts by one, down to one. Anyone who signs up as a developer can add slow
+// callbacks, so their share also shrinks to one as the first half of the Worker fills.
 func (w *Worker) ready(tq *tenantQueue) bool {
-	return len(tq.waiting) > 0 && tq.inFlight < max(1, w.perTenant-tq.events.failures)
+	limit := w.perTenant
+	if tq.callback != "" {
+		limit = min(limit, w.maxInFlight/2-w.inFlight)
+	}
+	return len(tq.waiting) > 0 && tq.inFlight < max(1, limit-tq.events.failures)
 }
 
 // dispatch starts attempts round robin across tenants, up to the concurrency limit. The caller must hold
@@ -277,7 +297,7 @@ func (w *Worker) dispatch() {
 		w.metrics.waiting.Dec()
 		w.metrics.inFlight.Inc()
 		w.markRunnable(tq)
-		w.group.Go(func() { w.perform(tq, t) }) // Exits within attemptTimeout.
+		w.group.Go(func() { w.perform(tq, t) }) // Exits within attemptTimeout or callbackAttemptTimeout.
 	}
 }
 
@@ -289,7 +309,11 @@ func (w *Worker) perform(tq *tenantQueue, t task) {
 		begun := time.Now()
 		how = unreadable // The outcome if attempt panics.
 		err = w.group.Try(func() (err error) {
-			how, err = w.attempt(endpoint, t.event)
+			if tq.callback != "" {
+				how, err = w.attemptCallback(tq, endpoint, t)
+			} else {
+				how, err = w.attempt(tq, endpoint, t.event)
+			}
 			return err
 		})
 		w.metrics.took.Observe(time.Since(begun).Seconds())
@@ -303,7 +327,11 @@ func (w *Worker) perform(tq *tenantQueue, t task) {
 func (w *Worker) availableEndpoint(tq *tenantQueue, h *health, of entity.Ref) (*endpoint, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.queue(tq.number) != tq { // This also applies a changed webhook.
+	current := w.queue(tq.number) // The lookups also apply changed settings.
+	if tq.callback != "" {
+		current = w.callbackQueue(tq.number, tq.callback)
+	}
+	if current != tq {
 		return nil, nil
 	}
 	if w.now().Before(h.pausedUntil) && (!h.answers || h.failed[of]) {

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path"
 	"runtime/debug"
+	"slices"
 	"sort"
 	"strings"
 
@@ -49,12 +50,13 @@ func find(root, suffix string) (found []string, err error) {
 	return found, err
 }
 
-// findSources returns the paths of all .proto files under root.
+// findSources returns the paths of the handwritten .proto files under root.
 func findSources(root string) ([]string, error) {
 	sources, err := find(root, ".proto")
 	if err != nil {
 		return nil, fmt.Errorf("look for .proto files: %w", err)
 	}
+	sources = slices.DeleteFunc(sources, func(s string) bool { return strings.HasPrefix(s, "sdk/") || isPublicProto(s) })
 	if len(sources) == 0 {
 		return nil, fmt.Errorf("no .proto files found under %s", root)
 	}
@@ -75,12 +77,24 @@ func findSources(root string) ([]string, error) {
 
 // compile parses and links the sources and returns the input for protoc plugins.
 func compile(ctx context.Context, root string, sources []string) (*pluginpb.CodeGeneratorRequest, error) {
+	request, err := compileWith(ctx, &protocompile.SourceResolver{ImportPaths: []string{root}}, sources)
+	for _, f := range request.GetProtoFile() {
+		// Code for tests and custom features is generated next to its source, outside the shared package.
+		shared, own := path.Join(module, outputDir), path.Join(module, path.Dir(f.GetName()))
+		if got := f.GetOptions().GetGoPackage(); slices.Contains(sources, f.GetName()) && got != shared && got != own {
+			return nil, fmt.Errorf("%s has go_package %q, want %q, or %q if it is not part of Kith", f.GetName(), got, shared, own)
+		}
+	}
+	return request, err
+}
+
+func compileWith(ctx context.Context, resolver protocompile.Resolver, sources []string) (*pluginpb.CodeGeneratorRequest, error) {
 	// Collect all errors instead of stopping at the first. Treat warnings, such as unused imports, as
 	// errors.
 	var faults []error
 	collect := func(e reporter.ErrorWithPos) { faults = append(faults, e) }
 	compiler := protocompile.Compiler{
-		Resolver:       protocompile.WithStandardImports(&protocompile.SourceResolver{ImportPaths: []string{root}}),
+		Resolver:       protocompile.WithStandardImports(resolver),
 		Reporter:       reporter.NewReporter(func(e reporter.ErrorWithPos) error { collect(e); return nil }, collect),
 		SourceInfoMode: protocompile.SourceInfoStandard, // Comments are copied to the Go code.
 		MaxParallelism: 1,                               // Makes the order of error messages stable.
@@ -99,11 +113,6 @@ func compile(ctx context.Context, root string, sources []string) (*pluginpb.Code
 	}
 	seen := map[string]bool{}
 	for _, f := range files {
-		// Code for tests and custom features is generated next to its source, outside the shared package.
-		shared, own := path.Join(module, outputDir), path.Join(module, path.Dir(f.Path()))
-		if got := f.Options().(*descriptorpb.FileOptions).GetGoPackage(); got != shared && got != own {
-			return nil, fmt.Errorf("%s has go_package %q, want %q, or %q if it is not part of Kith", f.Path(), got, shared, own)
-		}
 		request.ProtoFile = appendFile(request.ProtoFile, f, seen)
 	}
 	return request, nil

@@ -250,6 +250,8 @@ func (w *walker) call(in fragment, call *ast.CallExpr, known values) bool {
 		return false
 	case name == "Defined":
 		w.run(definitions)
+	case name == "Reserve" && !w.own:
+		w.run(goType(info.TypeOf(call.Args[0])))
 	case name == "With":
 		w.refusal(in, call, known)
 	case strings.HasPrefix(name, "Emit") && len(call.Args) > 0:

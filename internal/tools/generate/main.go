@@ -1,6 +1,7 @@
 // Generate compiles every .proto file in the repository to Go. It writes the output to actors/pb or next
-// to the source, depending on go_package. It also generates the web client's TypeScript types, and
-// extracts each method's events and errors from the handlers and test scripts for the API reference.
+// to the source, depending on go_package. It also generates the public API definition in sdk/proto, and
+// the SDKs' types and method tables. For the API reference, it extracts each method's events and errors
+// from the handlers and test scripts.
 //
 // It does not need protoc. The compiler (protocompile) and the plugins (protoc-gen-go and
 // protoc-gen-go-vtproto) are linked as libraries, so go.sum pins everything that affects the output. CI
@@ -44,6 +45,9 @@ func run(root string, check bool) error {
 	}
 	fresh, err := runPlugins(request)
 	if err != nil {
+		return err
+	}
+	if err := addPublicAPI(context.Background(), request, fresh); err != nil {
 		return err
 	}
 	if err := addFacts(root, request, fresh); err != nil {

@@ -36,14 +36,14 @@ func compare(root string, fresh map[string][]byte) (drift, error) {
 			d.stale = append(d.stale, name)
 		}
 	}
-	present, err := find(root, generatedSuffix)
-	facts, other := find(root, factsSuffix)
-	for _, name := range slices.Concat(present, facts) {
-		if _, ok := fresh[name]; !ok {
+	present, err := find(root, "")
+	for _, name := range present {
+		generated := strings.HasSuffix(name, generatedSuffix) || strings.HasSuffix(name, factsSuffix) || isPublicProto(name)
+		if _, ok := fresh[name]; generated && !ok {
 			d.superfluous = append(d.superfluous, name)
 		}
 	}
-	return d, errors.Join(err, other)
+	return d, err
 }
 
 // err returns an error that lists the files that are out of date, or nil.

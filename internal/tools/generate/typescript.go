@@ -10,7 +10,7 @@ import (
 )
 
 // typesFile is the path of the generated TypeScript types, relative to the repository root.
-const typesFile = "web/src/api/types.gen.ts"
+const typesFile = "sdk/typescript/src/types.gen.ts"
 
 // eventMessage has a custom JSON encoding, so its TypeScript type is handwritten in eventTypes.
 const eventMessage protoreflect.FullName = "kith.v1.Event"
@@ -27,7 +27,7 @@ const eventTypes = `
 export type Signal =
   | %s;
 
-interface Stored {
+export interface Stored {
   /** Sequence number in the log. Seqs start at 1, are consecutive, and are never reused. */
   seq: number;
   /** Unix milliseconds. */
@@ -36,7 +36,7 @@ interface Stored {
   by?: string;
   channel?: undefined;
 }
-interface Pushed {
+export interface Pushed {
   seq?: undefined;
   /** Unix milliseconds. */
   at: number;
@@ -45,7 +45,7 @@ interface Pushed {
   /** "c:" followed by the conversation ID. If absent, the body identifies the signal's subject. */
   channel?: string;
 }
-interface Gap {
+export interface Gap {
   /** Equal to body.through. */
   seq: number;
   at?: undefined;

@@ -14,6 +14,8 @@ AS_USER = {"Authorization": "Bearer " + os.environ["USER_TOKEN"]}
 AS_BACKEND = {"Authorization": "Bearer " + os.environ["SERVER_KEY"]}
 REPLACED_SHARE = 0.85
 
+schemathesis.serializer.alias("application/offset+octet-stream", "application/octet-stream")
+
 rng = random.Random(os.environ.get("SEED", "1"))
 
 

@@ -1,7 +1,7 @@
 // Flows for adding and removing sign-in methods. Each change may require reauthentication.
 
 import { installation, httpCall } from '../api/http.ts';
-import type { AddCredentialRequest, CredentialItem, Proof } from '../api/types.gen.ts';
+import type { AddCredentialRequest, CredentialItem, Proof } from '@kith/sdk/types';
 import { closeSheet } from '../ui/sheet.tsx';
 import { me, ownName, person } from '../store/state.ts';
 import { formatDateTime, t } from '../i18n/all.ts';

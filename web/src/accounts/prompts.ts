@@ -2,8 +2,8 @@
 // security warnings about unusual sign-ins, credential changes and account recovery.
 
 import { installation, httpCall, canRefreshToken, sharedStorage } from '../api/http.ts';
-import { call, ApiError } from '../api/socket.ts';
-import type { CredentialItem, FormerCredentialItem, UnusualSignIn } from '../api/types.gen.ts';
+import { call, KithError } from '../api/socket.ts';
+import type { CredentialItem, FormerCredentialItem, UnusualSignIn } from '@kith/sdk/types';
 import { closeSheet } from '../ui/sheet.tsx';
 import { navigate, toSettings } from '../route.ts';
 import { formatDateTime, t } from '../i18n/all.ts';
@@ -87,7 +87,7 @@ async function approve(link: string) {
   // read the page.
   const number = String(100 + (crypto.getRandomValues(new Uint32Array(1))[0]! % 900));
   const sure = (typed: string) => {
-    if (compactNumber(typed) !== number) throw new ApiError('invalid', strings.notThatNumber);
+    if (compactNumber(typed) !== number) throw new KithError('invalid', strings.notThatNumber);
     return canRefreshToken() ? yes() : withReauthentication(yes);
   };
   showStepInSheet({

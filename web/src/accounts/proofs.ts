@@ -2,8 +2,9 @@
 
 import { signal } from '@preact/signals';
 import { installation, httpCall, signInTenant } from '../api/http.ts';
-import { ApiError } from '../api/socket.ts';
-import type { FinishSignInRequest, Proof, SendCodeRequest, SignInMethodsResponse } from '../api/types.gen.ts';
+import { inPortal } from '../api/session.ts';
+import { KithError } from '../api/socket.ts';
+import type { FinishSignInRequest, Proof, SendCodeRequest, SignInMethodsResponse } from '@kith/sdk/types';
 import { language, t } from '../i18n/all.ts';
 import { addressKind } from './address.ts';
 import { solveProofOfWork } from './proof-of-work.ts';
@@ -22,13 +23,14 @@ export const fetchSignInMethods = () =>
       signInMethods.value = w;
     },
     (no: { code: string }) => {
-      if (!signInMethods.value?.url) signInMethods.value = { offline: no.code === 'lost' };
+      if (!signInMethods.value?.url) signInMethods.value = { offline: no.code === 'offline' };
     },
   );
 
 /** Passkeys and identity providers work only on the server's configured origin. */
 const home = () => signInMethods.value?.url === location.origin;
-export const providers = () => (home() && signInMethods.value?.providers) || [];
+/** Identity providers redirect back to the chat client, so the developer portal cannot use them. */
+export const providers = () => (home() && !inPortal && signInMethods.value?.providers) || [];
 export const hasPasskeys = () =>
   Boolean(home() && signInMethods.value?.passkeys && globalThis.PublicKeyCredential?.parseRequestOptionsFromJSON);
 
@@ -89,7 +91,7 @@ export async function byCode(
  * both email addresses and phone numbers, so it would otherwise change the wrong credential.
  */
 export function requireKind(kind: 'MAIL' | 'PHONE', typed: string) {
-  if (addressKind(typed) !== kind) throw new ApiError('invalid', strings.enterOnly[kind]);
+  if (addressKind(typed) !== kind) throw new KithError('invalid', strings.enterOnly[kind]);
   return typed;
 }
 

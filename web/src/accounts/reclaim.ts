@@ -1,8 +1,8 @@
 // Starts or cancels account recovery from a signed-in device. Both require proof of the anchor credential.
 
 import { installation, httpCall, acceptTokens } from '../api/http.ts';
-import { ApiError } from '../api/socket.ts';
-import type { CredentialItem, FinishSignInRequest, Proof, SecondFactor, ReclaimItem } from '../api/types.gen.ts';
+import { KithError } from '../api/socket.ts';
+import type { CredentialItem, FinishSignInRequest, Proof, SecondFactor, ReclaimItem } from '@kith/sdk/types';
 import { closeSheet } from '../ui/sheet.tsx';
 import { me } from '../store/state.ts';
 import { formatDateTime, t } from '../i18n/all.ts';
@@ -39,7 +39,7 @@ export async function reclaimWith(request: FinishSignInRequest): Promise<void> {
     cookie: true,
   }).catch(localizeReclaimError);
   if (second_factor) return askSecond(second_factor);
-  if (!tokens) throw new ApiError('invalid', strings.dormantSays);
+  if (!tokens) throw new KithError('invalid', strings.dormantSays);
   acceptTokens(tokens);
   return showReclaimStatus();
 }
@@ -70,10 +70,10 @@ export async function showReclaimStatus() {
 }
 
 /** localizeReclaimError rethrows a recovery error with a more specific message in the user's language. */
-export function localizeReclaimError(no: ApiError): never {
+export function localizeReclaimError(no: KithError): never {
   const text =
     no.code === 'conflict' ? strings.otherAccount : no.reason === 'no_account_to_recover' && strings.noAnchor;
-  throw text ? new ApiError(no.code, text) : no;
+  throw text ? new KithError(no.code, text) : no;
 }
 
 /**

@@ -3,7 +3,7 @@
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { call, connected } from '../api/socket.ts';
-import type { CredentialItem, SecurityEntry, SecurityLogResponse } from '../api/types.gen.ts';
+import type { CredentialItem, SecurityEntry, SecurityLogResponse } from '@kith/sdk/types';
 import { Icon } from '../ui/icons.tsx';
 import { RowLabel, Rows } from '../ui/rows.tsx';
 import { formatShortTime, formatDateTime } from '../i18n/all.ts';

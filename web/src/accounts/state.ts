@@ -2,7 +2,7 @@
 
 import { effect } from '@preact/signals';
 import { connected } from '../api/socket.ts';
-import type { ListCredentialsResponse } from '../api/types.gen.ts';
+import type { ListCredentialsResponse } from '@kith/sdk/types';
 import { route } from '../route.ts';
 import { userResource } from '../store/resource.ts';
 

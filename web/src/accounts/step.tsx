@@ -4,7 +4,7 @@
 import { signal, useSignal } from '@preact/signals';
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
-import { ApiError } from '../api/socket.ts';
+import { KithError } from '../api/socket.ts';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
 import { t } from '../i18n/all.ts';
 import { strings } from './strings.ts';
@@ -60,9 +60,9 @@ export const showFailure = (no: unknown) =>
 
 /** errorMessage formats an error as a sentence for display. */
 export function errorMessage(no: unknown): string {
-  if (!(no instanceof ApiError)) return strings.noPasskey; // Other errors come from the passkey dialog.
+  if (!(no instanceof KithError)) return strings.noPasskey; // Other errors come from the passkey dialog.
   return (
-    { lost: strings.tryAgain, expired: strings.tooLate }[no.code] ??
+    { offline: strings.tryAgain, expired: strings.tooLate }[no.code] ??
     `${no.message.charAt(0).toUpperCase()}${no.message.slice(1).replace(/[.。]$/, '')}${strings.fullStop}`
   );
 }

@@ -4,9 +4,9 @@ import { signal, useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { QRCode } from '../ui/qr-code.tsx';
 import { installation, httpCall, sharedStorage, acceptTokens } from '../api/http.ts';
-import type { ApiError } from '../api/socket.ts';
-import { clearSession, saveSession, randomId, type Session } from '../api/session.ts';
-import type { FinishSignInRequest, Proof, SecondFactor } from '../api/types.gen.ts';
+import type { KithError } from '../api/socket.ts';
+import { clearSession, inPortal, saveSession, randomId, type Session } from '../api/session.ts';
+import type { FinishSignInRequest, Proof, SecondFactor } from '@kith/sdk/types';
 import { formatList, formatDateTime, t } from '../i18n/all.ts';
 import { route } from '../route.ts';
 import { signUpRoute, reclaimedRoute } from './state.ts';
@@ -66,7 +66,7 @@ function first(title: string, says: string): Step {
     others: [
       hasPasskeys() && [strings.usePasskey, async () => finish({ proof: await byPasskey() })],
       ...services({}),
-      [
+      !inPortal && [
         strings.useOtherDevice,
         () => show({ title: strings.scan, says: strings.scanSays, shows: <LinkingCode />, others: [back()] }),
         'plain',
@@ -162,12 +162,13 @@ async function finish(request: FinishSignInRequest, provider?: string): Promise<
     ...request,
     installation: installation(),
     cookie: true,
-  }).catch((no: ApiError) => {
+  }).catch((no: KithError) => {
     if (request.reclaim) localizeReclaimError(no);
     throw no;
   });
   if (tokens && request.reclaim) location.replace((sharedStorage[reclaimedRoute] = reclaimedRoute));
-  if (created) location.replace(signUpRoute + (/^#\/(c|people)\//.test(location.hash) ? location.hash.slice(1) : ''));
+  if (created && !inPortal)
+    location.replace(signUpRoute + (/^#\/(c|people)\//.test(location.hash) ? location.hash.slice(1) : ''));
   if (tokens) signedIn.value = acceptTokens(tokens);
   else if (former) {
     const { accounts = [], other_account } = former;
@@ -258,8 +259,8 @@ function LinkingCode() {
     const wait = async () => {
       const { challenge } = await httpCall('SignIn.UseLink', { installation: installation() });
       for (let n = 0; shown; n++) {
-        const next = await finish({ proof: { challenge } }).catch((no: ApiError) => {
-          if (no.passing) return link.value;
+        const next = await finish({ proof: { challenge } }).catch((no: KithError) => {
+          if (no.retryable) return link.value;
           throw no;
         });
         if (n % drawEach === 0 && next) link.value = next;

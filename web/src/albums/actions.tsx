@@ -3,7 +3,7 @@
 import { useSignal } from '@preact/signals';
 import { call } from '../api/socket.ts';
 import { randomId } from '../api/session.ts';
-import type { AlbumItemView, Readers } from '../api/types.gen.ts';
+import type { AlbumItemView, Readers } from '@kith/sdk/types';
 import { inspectFile } from '../files/inspect.ts';
 import { asItem, enqueueWithFiles } from '../files/send.ts';
 import type { Slide } from '../files/slides.ts';

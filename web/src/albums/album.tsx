@@ -1,7 +1,7 @@
 // Renders an album post: a short preview in post lists, and the full grid when the post is open.
 
 import { call } from '../api/socket.ts';
-import type { PostItem } from '../api/types.gen.ts';
+import type { PostItem } from '@kith/sdk/types';
 import { textOf } from '../files/content.ts';
 import { openFilePicker } from '../files/picker.ts';
 import { uploadProgress } from '../files/common.tsx';

@@ -1,10 +1,10 @@
 // Helpers shared by the album screens. Like posts, albums are fetched on demand and never stored on the
 // device.
 
-import type { AlbumItemView, AlbumView } from '../api/types.gen.ts';
+import type { AlbumItemView, AlbumView } from '@kith/sdk/types';
 import type { Slide } from '../files/slides.ts';
 import { Tile } from '../files/tile.tsx';
-import type { Message } from '../store/log.ts';
+import type { Message } from '@kith/sdk/log';
 import type { SyncEvent } from '../store/sync.ts';
 import { affectsVisibility } from '../tribes/queries.ts';
 import './albums.css';

@@ -2,7 +2,7 @@
 // meetup.
 
 import { call } from '../api/socket.ts';
-import type { ListAlbumsRequest, PostItem } from '../api/types.gen.ts';
+import type { ListAlbumsRequest, PostItem } from '@kith/sdk/types';
 import { textOf } from '../files/content.ts';
 import { useFile } from '../files/fetch.ts';
 import { useBlur } from '../files/common.tsx';

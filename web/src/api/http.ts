@@ -1,49 +1,46 @@
 // HTTP transport for API calls. Used for sign-in and for users who are not yet allowed to open a
 // WebSocket.
 
-import { deviceInfo, localBackend, toApiError, ApiError, type Method, type Reply, type Request } from './socket.ts';
-import { saveSession, randomId, session, type Session } from './session.ts';
-import type { Installation, Tokens } from './types.gen.ts';
+import type { Auth } from '@kith/sdk';
+import { rotateToken } from '@kith/sdk/auth';
+import { post, withToken } from '@kith/sdk/http';
+import { core } from './core.ts';
+import { deviceInfo, toApiError, KithError, type Method, type Reply, type Request } from './socket.ts';
+import { inPortal, saveSession, randomId, session, type Session } from './session.ts';
+import type { Installation, Tokens } from '@kith/sdk/types';
 
-async function post<M extends Method>(
-  method: M,
-  request: Request<M>,
-  token?: string,
-  within = 15_000,
-): Promise<Reply<M>> {
-  const headers = { 'Content-Type': 'application/json', ...(token && { Authorization: `Bearer ${token}` }) };
-  const lost = () => {
-    throw new ApiError('lost', '');
-  };
-  const answer = await fetch(`/v1/${method}`, {
-    method: 'POST',
-    headers,
-    body: JSON.stringify(request),
-    signal: AbortSignal.timeout(within),
-  }).catch(lost);
-  const body = (await answer.json().catch(lost)) as Reply<M> & { code?: string; detail?: string };
-  if (!answer.ok) throw await toApiError(body);
-  return body;
+/** throwTranslated rethrows an error from the SDK in the user's language. */
+export async function throwTranslated(error: KithError): Promise<never> {
+  throw await toApiError({ ...error, detail: error.code === 'offline' ? '' : error.message });
 }
+
+let refreshing: Promise<string> | undefined;
+
+/** auth supplies the session's access token. Concurrent requests share one refresh. */
+export const auth: Auth = {
+  async getToken(refresh) {
+    if (!refresh || !canRefreshToken()) return session()?.token ?? '';
+    return (refreshing ??= refreshToken().finally(() => {
+      refreshing = undefined;
+    }));
+  },
+};
 
 /**
  * httpCall calls an API method as the signed-in user, refreshing an expired token once. It throws an
- * ApiError on failure or after a timeout of `within` ms.
+ * KithError on failure or after a timeout of `within` ms.
  */
 export const httpCall = <M extends Method>(method: M, request: Request<M>, within?: number): Promise<Reply<M>> =>
-  (localBackend.route(method, request) as Promise<Reply<M>> | undefined) ?? httpCallServer(method, request, within);
+  (core.hooks.route?.(method, request) as Promise<Reply<M>> | undefined) ?? httpCallServer(method, request, within);
 
-/** httpCallServer is like httpCall, but bypasses the local backend. Only encryption/ may use it. */
+/** httpCallServer is like httpCall, but bypasses the route hook. Only encryption/ may use it. */
 export async function httpCallServer<M extends Method>(
   method: M,
   request: Request<M>,
   within?: number,
 ): Promise<Reply<M>> {
-  if (method.startsWith('SignIn.')) return post(method, request);
-  return post(method, request, session()?.token, within).catch(async (no: ApiError) => {
-    if (no.code !== 'unauthorized' || !canRefreshToken()) throw no;
-    return post(method, request, await refreshToken(), within);
-  });
+  const send = (token?: string) => post('', method, request, { token, timeout: within });
+  return (method.startsWith('SignIn.') ? send() : withToken(auth, send)).catch(throwTranslated);
 }
 
 /** sharedStorage is localStorage, or an in-memory fallback if the browser blocks storage. */
@@ -58,7 +55,8 @@ export const sharedStorage: Record<string, string | undefined> = (() => {
 const secret = 'kith-installation';
 
 /** signInTenant returns the session's tenant, or the `?tenant=` parameter. Otherwise, the server chooses. */
-export const signInTenant = () => session()?.tenant ?? new URLSearchParams(location.search).get('tenant') ?? undefined;
+export const signInTenant = () =>
+  inPortal ? 'developers' : (session()?.tenant ?? new URLSearchParams(location.search).get('tenant') ?? undefined);
 
 /** installation returns the identity by which the server recognizes this browser, even after sign-out. */
 export function installation(): Installation {
@@ -81,26 +79,23 @@ export function acceptTokens(tokens: Tokens): Session {
   return who;
 }
 
-/**
- * refreshToken returns a new access token. Tabs refresh under a lock, and retries reuse the request ID.
- * Otherwise the server would detect refresh token reuse and treat it as theft.
- */
+/** refreshToken returns a new access token, using the refresh token in the session's cookie. */
 export function refreshToken(who = session()): Promise<string> {
   const name = next(who);
   const signedIn = sharedStorage[name];
-  const ask = async () => {
-    const storedId = sharedStorage[name] ?? randomId();
-    const request_id = await unanswered(name, storedId).catch(() => storedId);
-    const { tokens } = await post('SignIn.Refresh', {
-      installation: { ...installation(), tenant: who?.tenant },
-      user_id: who?.user,
-      request_id,
-    });
-    await dropId(name);
-    if (signedIn && !sharedStorage[name]) throw new ApiError('unauthorized', ''); // The user signed out during the refresh.
-    return acceptTokens(tokens!).token;
-  };
-  return navigator.locks?.request(name, ask) ?? ask();
+  return rotateToken('', {
+    lock: name,
+    async load() {
+      const storedId = sharedStorage[name] ?? randomId();
+      const request_id = await unanswered(name, storedId).catch(() => storedId);
+      return { installation: { ...installation(), tenant: who?.tenant }, user_id: who?.user, request_id };
+    },
+    async save(tokens) {
+      await dropId(name);
+      if (signedIn && !sharedStorage[name]) throw new KithError('unauthorized', ''); // The user signed out during the refresh.
+      acceptTokens(tokens);
+    },
+  }).catch(throwTranslated);
 }
 
 /**
@@ -145,7 +140,7 @@ export async function signOutDevice() {
     .then(dropCookie)
     .then(
       () => true,
-      (no: ApiError) => no.code === 'unauthorized',
+      (no: KithError) => no.code === 'unauthorized',
     );
   if (!(await Promise.race([told, new Promise((resolve) => setTimeout(resolve, signOutTimeout))])) && cookie)
     delete sharedStorage[secret];

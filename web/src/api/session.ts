@@ -1,14 +1,14 @@
 // Stores the signed-in session. Sessions are per tab, so tabs can use different accounts. A new tab starts
 // with the most recent session.
 
-const place = 'kith-token';
+import { parseToken, randomId, type Session } from '@kith/sdk';
 
-export interface Session {
-  token: string;
-  user: string;
-  tenant: string;
-  device: string;
-}
+export { randomId, type Session };
+
+/** inPortal is true in the developer portal, whose session is separate from the chat client's. */
+export const inPortal = globalThis.location?.pathname === '/developers';
+
+const place = inPortal ? 'kith-developer' : 'kith-token';
 
 /**
  * consumeSignInLink returns the session for the sign-in token in the URL. It removes the token from the
@@ -49,12 +49,12 @@ export async function adoptSession({ token }: Session): Promise<boolean> {
 }
 
 /** session returns the current session. It does not check expiry, so cached chats stay readable offline. */
-export const session = () => read(stored());
+export const session = () => parseToken(stored());
 
 /** lastSession returns the session that a new tab would start with. */
 function lastSession() {
   try {
-    return read(localStorage.getItem(place) ?? '');
+    return parseToken(localStorage.getItem(place) ?? '');
   } catch {
     return undefined;
   }
@@ -78,7 +78,7 @@ export const signOuts = new BroadcastChannel('kith-signed-out');
  * the session in tabs that missed the broadcast.
  */
 function markOf(token: string | null) {
-  const who = read(token ?? '');
+  const who = parseToken(token ?? '');
   return `${place} ${who?.tenant} ${who?.user}`;
 }
 
@@ -123,29 +123,4 @@ function stored(): string {
 }
 
 /** within parses the JWT at the end of `text`. */
-const within = (text: string) => read(/[\w-]+\.[\w-]+\.[\w-]+$/.exec(text.trim())?.[0] ?? '');
-
-interface Claims {
-  sub?: string;
-  tenant?: string;
-  device?: string;
-}
-
-/** read decodes a JWT's claims without verifying its signature. */
-function read(token: string): Session | undefined {
-  try {
-    const text = atob(token.split('.')[1]!.replaceAll('-', '+').replaceAll('_', '/'));
-    const {
-      sub,
-      tenant = '',
-      device = '',
-    } = JSON.parse(new TextDecoder().decode(Uint8Array.from(text, (c) => c.charCodeAt(0)))) as Claims;
-    return sub ? { token, user: sub, tenant, device } : undefined;
-  } catch {
-    return undefined;
-  }
-}
-
-/** randomId returns 128 random bits in hex. Unlike crypto.randomUUID, it also works on plain HTTP. */
-export const randomId = () =>
-  Array.from(crypto.getRandomValues(new Uint8Array(16)), (b) => b.toString(16).padStart(2, '0')).join('');
+const within = (text: string) => parseToken(/[\w-]+\.[\w-]+\.[\w-]+$/.exec(text.trim())?.[0] ?? '');

@@ -1,10 +1,10 @@
 // Lets other screens send a question to an assistant.
 
-import { call, type ApiError } from '../api/socket.ts';
-import type { GrantRequest } from '../api/types.gen.ts';
+import { call, type KithError } from '../api/socket.ts';
+import type { GrantRequest } from '@kith/sdk/types';
 import { closeSheet } from '../ui/sheet.tsx';
 import { navigate, toAsk } from '../route.ts';
-import { lastSeq } from '../store/log.ts';
+import { lastSeq } from '@kith/sdk/log';
 import { enqueue, lastError } from '../store/outbox.ts';
 import { log } from '../store/state.ts';
 import { scheduleSync } from '../store/sync.ts';
@@ -34,10 +34,10 @@ export async function askAbout(grant: GrantScope, question: string) {
     void enqueue(
       'Messages.Send',
       { conversation_id, content: { text: { text: question } } },
-      { since: lastSeq(log(conversation_id).value) ?? 0 },
+      { afterSeq: lastSeq(log(conversation_id).value) ?? 0 },
     );
   } catch (no) {
-    lastError.value = (no as ApiError).message;
+    lastError.value = (no as KithError).message;
   } finally {
     asking = false;
   }

@@ -1,6 +1,6 @@
 // The available assistants, and the user's consent and quota.
 
-import type { AssistantItem, GrantScope, ListAssistantsResponse } from '../api/types.gen.ts';
+import type { AssistantItem, GrantScope, ListAssistantsResponse } from '@kith/sdk/types';
 import { userResource } from '../store/resource.ts';
 
 /** The consent purposes for using assistants and for storing the text of questions and answers. */

@@ -3,7 +3,7 @@
 
 import { useEffect } from 'preact/hooks';
 import { connected } from '../api/socket.ts';
-import type { AssistantItem } from '../api/types.gen.ts';
+import type { AssistantItem } from '@kith/sdk/types';
 import { directWith } from '../dialogs/direct.ts';
 import { markUnread } from '../dialogs/menu.ts';
 import { PersonAvatar } from '../ui/avatar.tsx';
@@ -17,7 +17,7 @@ import { History } from '../messages/history.tsx';
 import { PinnedBar } from '../messages/pins.tsx';
 import { openPerson } from '../profiles/open.tsx';
 import type { Dialog } from '../store/dialog.ts';
-import { isMessage } from '../store/log.ts';
+import { isMessage } from '@kith/sdk/log';
 import { enqueue, lastError } from '../store/outbox.ts';
 import { pendingMessages } from '../store/pending-messages.ts';
 import { log, nameOf, person } from '../store/state.ts';

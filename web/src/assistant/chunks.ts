@@ -1,6 +1,6 @@
 // Pure functions that assemble an answer from streamed chunks.
 
-import type { AnswerChunk } from '../api/types.gen.ts';
+import type { AnswerChunk } from '@kith/sdk/types';
 
 /** PartialAnswer is an answer that is still streaming. */
 export interface PartialAnswer {

@@ -1,8 +1,8 @@
 // The consent form shown before the first question. It explains which providers receive which data.
 
 import { useSignal } from '@preact/signals';
-import { call, connected, type ApiError } from '../api/socket.ts';
-import type { AssistantItem } from '../api/types.gen.ts';
+import { call, connected, type KithError } from '../api/socket.ts';
+import type { AssistantItem } from '@kith/sdk/types';
 import { Icon } from '../ui/icons.tsx';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
 import { hostOf } from '../messages/spans.ts';
@@ -46,7 +46,7 @@ export function Consent({ done, cancel }: { done?: () => void; cancel?: () => vo
         done?.();
       }
     } catch (no) {
-      refused.value = (no as ApiError).message;
+      refused.value = (no as KithError).message;
     }
     busy.value = false;
   };

@@ -1,10 +1,10 @@
 // Assistant support for ordinary chats. This is the only file of this directory in the initial bundle.
 
 import { signal } from '@preact/signals';
-import type { TextEntity } from '../api/types.gen.ts';
+import type { TextEntity } from '@kith/sdk/types';
 import { draftIn } from '../messages/drafts.ts';
 import { isAssistant, type Dialog } from '../store/dialog.ts';
-import type { Message } from '../store/log.ts';
+import type { Message } from '@kith/sdk/log';
 
 const loaded = signal<typeof import('./answers.tsx') | undefined>(undefined);
 

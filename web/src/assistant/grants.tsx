@@ -3,7 +3,7 @@
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { call, connected } from '../api/socket.ts';
-import type { AssistantItem, Grant, GrantRequest } from '../api/types.gen.ts';
+import type { AssistantItem, Grant, GrantRequest } from '@kith/sdk/types';
 import { titleOf } from '../dialogs/list.tsx';
 import { isEncrypted } from '../store/encrypted.ts';
 import { rovingTabIndex, focusList } from '../ui/keyboard.ts';

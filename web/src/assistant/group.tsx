@@ -1,6 +1,6 @@
 // Assistants in groups: the add sheet, the data access notice and the profile card.
 
-import type { AssistantItem } from '../api/types.gen.ts';
+import type { AssistantItem } from '@kith/sdk/types';
 import { showInviteResult } from '../groups/invite.tsx';
 import { invite } from '../groups/acquaintances.ts';
 import { PersonAvatar } from '../ui/avatar.tsx';

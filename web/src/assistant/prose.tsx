@@ -3,7 +3,7 @@
 
 import { h, type ComponentChildren } from 'preact';
 import { useMemo } from 'preact/hooks';
-import type { AnswerSource } from '../api/types.gen.ts';
+import type { AnswerSource } from '@kith/sdk/types';
 import { CodeBlock } from '../messages/formatted.tsx';
 import { plainText, type MarkdownElement, type MarkdownNode } from '../messages/markdown-tree.ts';
 import { spansOf } from '../messages/spans.ts';

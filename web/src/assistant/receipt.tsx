@@ -4,7 +4,7 @@
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { call } from '../api/socket.ts';
-import type { AnswerReceipt, AnswerReceiptField, AnswerSource } from '../api/types.gen.ts';
+import type { AnswerReceipt, AnswerReceiptField, AnswerSource } from '@kith/sdk/types';
 import { authorOf, titleOf } from '../dialogs/list.tsx';
 import { ChatAvatar, PersonAvatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
@@ -13,7 +13,7 @@ import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
 import { previewText } from '../messages/preview.ts';
 import { toTribe } from '../route.ts';
 import { alters, removes } from '../search/hits.ts';
-import { find, fromPage } from '../store/log.ts';
+import { find, fromPage } from '@kith/sdk/log';
 import { dialog } from '../store/state.ts';
 import type { SyncEvent } from '../store/sync.ts';
 import { formatShortDate, t } from '../i18n/index.ts';

@@ -1,7 +1,7 @@
 // The assistant settings page: consents and question history.
 
 import { call, connected } from '../api/socket.ts';
-import type { GeneratedEnding, UseItem } from '../api/types.gen.ts';
+import type { GeneratedEnding, UseItem } from '@kith/sdk/types';
 import { usePages } from '../groups/pagination.ts';
 import { Rows, Switch } from '../ui/rows.tsx';
 import { Skeleton } from '../ui/skeleton.tsx';

@@ -1,7 +1,7 @@
 // An entry of the audit log, as auditors and users see it.
 
 import type { ComponentChildren } from 'preact';
-import type { AuditEntry } from '../api/types.gen.ts';
+import type { AuditEntry } from '@kith/sdk/types';
 import { joinLabels, label } from '../cases/labels.ts';
 import { formatDateTime } from '../i18n/all.ts';
 import { strings } from './strings.ts';

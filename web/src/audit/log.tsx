@@ -2,7 +2,7 @@
 
 import { useSignal } from '@preact/signals';
 import { call } from '../api/socket.ts';
-import type { ListAuditResponseItem } from '../api/types.gen.ts';
+import type { ListAuditResponseItem } from '@kith/sdk/types';
 import { errorText } from '../cases/api.ts';
 import { FormError, HelpRow } from '../cases/forms.tsx';
 import { label } from '../cases/labels.ts';

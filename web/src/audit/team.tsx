@@ -2,7 +2,7 @@
 
 import { useSignal } from '@preact/signals';
 import { call } from '../api/socket.ts';
-import type { StaffMemberRole, StaffRosterEntry } from '../api/types.gen.ts';
+import type { StaffMemberRole, StaffRosterEntry } from '@kith/sdk/types';
 import { HelpRow, useCommand } from '../cases/forms.tsx';
 import { joinLabels, label } from '../cases/labels.ts';
 import { peoplePickerSheet } from '../groups/people-picker.tsx';
@@ -33,7 +33,7 @@ export function Team() {
   const picker = peoplePickerSheet({
     title: strings.addMember,
     action: strings.chooseRoles,
-    one: true,
+    max: 1,
     without: members.value.map((m) => m.user_id!),
     done: ([user_id]) => edit({ user_id }),
   });

@@ -1,11 +1,11 @@
 // The actions of inline keyboard buttons.
 
-import type { KeyboardButton } from '../api/types.gen.ts';
+import type { KeyboardButton } from '@kith/sdk/types';
 import { t } from '../i18n/all.ts';
 import { confirmLink } from '../messages/formatted.tsx';
 import { isSafeUrl } from '../messages/spans.ts';
 import type { Dialog } from '../store/dialog.ts';
-import type { Message } from '../store/log.ts';
+import type { Message } from '@kith/sdk/log';
 import { press, showAlert, showToast } from './callback.tsx';
 import { strings } from './strings.ts';
 

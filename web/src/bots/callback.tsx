@@ -2,10 +2,10 @@
 
 import { randomId } from '../api/session.ts';
 import { call } from '../api/socket.ts';
-import type { CallbackAnswered } from '../api/types.gen.ts';
+import type { CallbackAnswered } from '@kith/sdk/types';
 import { t } from '../i18n/all.ts';
 import { botUsername } from '../store/dialog.ts';
-import type { Message } from '../store/log.ts';
+import type { Message } from '@kith/sdk/log';
 import { lastError } from '../store/outbox.ts';
 import { onEvent } from '../store/sync.ts';
 import { closeSheet, modalCount, openSheet, Sheet } from '../ui/sheet.tsx';

@@ -3,7 +3,7 @@
 import { useSignal } from '@preact/signals';
 import type { RefObject } from 'preact';
 import { useEffect, useLayoutEffect } from 'preact/hooks';
-import type { BotMenuResponse } from '../api/types.gen.ts';
+import type { BotMenuResponse } from '@kith/sdk/types';
 import { draftIn, saveDraft, setDraft } from '../messages/drafts.ts';
 import type { Dialog } from '../store/dialog.ts';
 import { PersonAvatar } from '../ui/avatar.tsx';

@@ -2,10 +2,10 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import type { BotDraftChanged } from '../api/types.gen.ts';
+import type { BotDraftChanged } from '@kith/sdk/types';
 import { MessageText } from '../messages/message-text.tsx';
 import type { Dialog } from '../store/dialog.ts';
-import type { Message } from '../store/log.ts';
+import type { Message } from '@kith/sdk/log';
 import { onEvent } from '../store/sync.ts';
 import { strings } from './strings.ts';
 

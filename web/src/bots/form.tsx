@@ -2,8 +2,8 @@
 
 import { useSignal } from '@preact/signals';
 import { httpCall } from '../api/http.ts';
-import { call, connected, type ApiError } from '../api/socket.ts';
-import type { BotInfo, BotSettings } from '../api/types.gen.ts';
+import { call, connected, type KithError } from '../api/socket.ts';
+import type { BotInfo, BotSettings } from '@kith/sdk/types';
 import { t } from '../i18n/all.ts';
 import { fetchProfiles } from '../store/sync.ts';
 import { Switch } from '../ui/rows.tsx';
@@ -29,7 +29,7 @@ export function BotForm({ bot }: { bot?: BotInfo }) {
     try {
       await (bot ? save(bot.bot_id!, settings.value) : create(username.value, settings.value));
     } catch (failure) {
-      [busy.value, error.value] = [false, (failure as ApiError).message];
+      [busy.value, error.value] = [false, (failure as KithError).message];
     }
     ownBots.refresh();
   };

@@ -1,7 +1,7 @@
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { call, connected, type ApiError } from '../api/socket.ts';
-import type { BotSettings } from '../api/types.gen.ts';
+import { call, connected, type KithError } from '../api/socket.ts';
+import type { BotSettings } from '@kith/sdk/types';
 
 /** useBotSettings fetches a bot's public settings. Both fields of the result are unset while it loads. */
 export function useBotSettings(bot_id: string) {
@@ -12,7 +12,7 @@ export function useBotSettings(bot_id: string) {
       ({ bot }) => {
         result.value = { settings: bot?.settings };
       },
-      (error: ApiError) => {
+      (error: KithError) => {
         result.value = { error: error.message };
       },
     );

@@ -1,9 +1,9 @@
 // Renders a bot's buttons, in a message or in the composer.
 
 import { useSignal } from '@preact/signals';
-import type { KeyboardButton, ReplyMarkup } from '../api/types.gen.ts';
+import type { KeyboardButton, ReplyMarkup } from '@kith/sdk/types';
 import type { Dialog } from '../store/dialog.ts';
-import type { Message } from '../store/log.ts';
+import type { Message } from '@kith/sdk/log';
 import { Icon, type IconName } from '../ui/icons.tsx';
 import { activate } from './actions.ts';
 import './bots.css';

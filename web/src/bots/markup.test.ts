@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import type { MessageSent } from '../api/types.gen.ts';
-import type { Message } from '../store/log.ts';
+import type { MessageSent } from '@kith/sdk/types';
+import type { Message } from '@kith/sdk/log';
 import { forcedReply } from './markup.ts';
 
 const ann = { user_id: 'ann', username: 'Ann_Orlova' };

@@ -2,7 +2,7 @@
 
 import { flatten, spansOf } from '../messages/spans.ts';
 import type { Dialog } from '../store/dialog.ts';
-import type { Message } from '../store/log.ts';
+import type { Message } from '@kith/sdk/log';
 import type { Person } from '../store/state.ts';
 
 /** changesKeyboard reports whether a message can set or remove a reply keyboard. */

@@ -1,4 +1,4 @@
-import type { ListBotsResponse } from '../api/types.gen.ts';
+import type { ListBotsResponse } from '@kith/sdk/types';
 import { userResource } from '../store/resource.ts';
 
 /** ownBots holds the user's bots, and whether the server has bots turned on. It is undefined until loaded. */

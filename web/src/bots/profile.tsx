@@ -1,6 +1,6 @@
 // The rows of a bot's profile, and the sheets that they open.
 
-import type { Quote } from '../api/types.gen.ts';
+import type { Quote } from '@kith/sdk/types';
 import { call } from '../api/socket.ts';
 import { quoteText } from '../catchup/quotes.ts';
 import { usePages } from '../groups/pagination.ts';

@@ -1,8 +1,8 @@
 // Sends the messages that commands and reply keyboards produce.
 
-import type { Content } from '../api/types.gen.ts';
+import type { Content } from '@kith/sdk/types';
 import { botUsername, isBot, type Dialog } from '../store/dialog.ts';
-import { lastSeq } from '../store/log.ts';
+import { lastSeq } from '@kith/sdk/log';
 import { enqueue } from '../store/outbox.ts';
 import { log } from '../store/state.ts';
 
@@ -11,7 +11,7 @@ export function sendMessage(conversation_id: number, content: Content, replyTo?:
   void enqueue(
     'Messages.Send',
     { conversation_id, content, reply: replyTo ? { seq: replyTo } : undefined },
-    { since: lastSeq(log(conversation_id).value) ?? 0 },
+    { afterSeq: lastSeq(log(conversation_id).value) ?? 0 },
   );
 }
 

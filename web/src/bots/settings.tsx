@@ -3,7 +3,7 @@
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { httpCall } from '../api/http.ts';
-import type { BotInfo } from '../api/types.gen.ts';
+import type { BotInfo } from '@kith/sdk/types';
 import { openDirect } from '../dialogs/direct.ts';
 import { ProviderSetting } from '../payments/provider.tsx';
 import { toUsername } from '../route.ts';

@@ -38,7 +38,7 @@ export function BotIntro({ id }: { id: string }) {
 /** BotStartBar replaces the composer of an empty chat. */
 export const BotStartBar = ({ dialog: d }: { dialog: Dialog }) => (
   <StartButton
-    disabled={pending('Messages.Send', d.conversation_id!).some((item) => !item.refused)}
+    disabled={pending('Messages.Send', d.conversation_id!).some((item) => !item.error)}
     onClick={() => sendCommand(d, '/start')}
   />
 );

@@ -1,6 +1,6 @@
 // Shows a new token. It is never stored on the device.
 
-import type { BotInfo } from '../api/types.gen.ts';
+import type { BotInfo } from '@kith/sdk/types';
 import { Copy } from '../groups/link.tsx';
 import { t } from '../i18n/all.ts';
 import { CodeBlock } from '../messages/formatted.tsx';

@@ -1,6 +1,6 @@
 // The card of a shared contact.
 
-import type { Contact } from '../api/types.gen.ts';
+import type { Contact } from '@kith/sdk/types';
 import { truncate } from '../messages/preview.ts';
 import { openPerson } from '../profiles/open.tsx';
 import { Avatar, PersonAvatar } from '../ui/avatar.tsx';

@@ -4,10 +4,10 @@ import { signal } from '@preact/signals';
 import { useEffect, useMemo } from 'preact/hooks';
 import { httpCall } from '../api/http.ts';
 import { call } from '../api/socket.ts';
-import type { Link, Text } from '../api/types.gen.ts';
+import type { Link, Text } from '@kith/sdk/types';
 import { t } from '../i18n/index.ts';
 import { hostOf } from '../messages/spans.ts';
-import type { Message } from '../store/log.ts';
+import type { Message } from '@kith/sdk/log';
 import { perConversation } from '../store/per-conversation.ts';
 import { Icon } from '../ui/icons.tsx';
 

@@ -1,7 +1,7 @@
 // The card of a link. It is in the initial bundle and reserves space for its image, so that the layout does
 // not shift.
 
-import type { Link } from '../api/types.gen.ts';
+import type { Link } from '@kith/sdk/types';
 import { truncate } from '../messages/preview.ts';
 import { hostOf } from '../messages/spans.ts';
 import { Lazy } from '../ui/lazy.tsx';

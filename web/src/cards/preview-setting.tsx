@@ -1,7 +1,7 @@
 // The privacy switch for link previews.
 
 import { useEffect } from 'preact/hooks';
-import type { PreviewSettingsResponse } from '../api/types.gen.ts';
+import type { PreviewSettingsResponse } from '@kith/sdk/types';
 import { userResource } from '../store/resource.ts';
 import { Switch } from '../ui/rows.tsx';
 import { strings } from './strings.ts';

@@ -1,10 +1,10 @@
 // The sheets for sending a contact card: either a user of this server, or a name and a phone number.
 
 import { useSignal } from '@preact/signals';
-import type { Contact } from '../api/types.gen.ts';
+import type { Contact } from '@kith/sdk/types';
 import { PeoplePicker } from '../groups/people-picker.tsx';
 import { t } from '../i18n/all.ts';
-import { lastSeq } from '../store/log.ts';
+import { lastSeq } from '@kith/sdk/log';
 import { enqueue } from '../store/outbox.ts';
 import { log, ownName, person } from '../store/state.ts';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
@@ -17,8 +17,8 @@ const maxNameLength = 128;
 export const shareContact = (conversation: number) => openSheet(() => <ShareUsers conversation={conversation} />);
 
 function send(conversation_id: number, contact: Contact) {
-  const since = lastSeq(log(conversation_id).value) ?? 0;
-  void enqueue('Messages.Send', { conversation_id, content: { contact } }, { since });
+  const afterSeq = lastSeq(log(conversation_id).value) ?? 0;
+  void enqueue('Messages.Send', { conversation_id, content: { contact } }, { afterSeq });
   closeSheet();
 }
 

@@ -3,7 +3,7 @@
 import { useEffect, useRef } from 'preact/hooks';
 import { httpCall } from '../api/http.ts';
 import { call, closeCode, type Method, type Reply, type Request } from '../api/socket.ts';
-import type { Case, CaseDecisionOutcome, CaseEntry } from '../api/types.gen.ts';
+import type { Case, CaseDecisionOutcome, CaseEntry } from '@kith/sdk/types';
 import { t } from '../i18n/index.ts';
 
 /** request calls a method over the WebSocket, or over HTTP if the server has refused the connection. */

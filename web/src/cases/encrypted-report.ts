@@ -1,8 +1,8 @@
 // Reports an end-to-end encrypted message. The server cannot read it, so this device discloses the payload,
 // and the commitment key that proves who sent it.
 
-import { call, type ApiError } from '../api/socket.ts';
-import type { Content, DecryptedMessage } from '../api/types.gen.ts';
+import { call, type KithError } from '../api/socket.ts';
+import type { Content, DecryptedMessage } from '@kith/sdk/types';
 import { engine, isSecret } from '../encryption/state.ts';
 import { isEncryptedFile, itemsOf, refOf } from '../files/content.ts';
 import { fetchFile } from '../files/fetch.ts';
@@ -35,7 +35,7 @@ export async function prepareReport(chat: number, seq: number, author?: string):
           decrypted: messages.map((m) => m.message),
         });
       } catch (e) {
-        if (!['message_not_found', 'message_revoked'].includes((e as ApiError).reason!)) throw e;
+        if (!['message_not_found', 'message_revoked'].includes((e as KithError).reason!)) throw e;
       }
     }
     // The server has no record of the message, so it accepts only unverified copies from the two users.
@@ -71,7 +71,7 @@ async function uploadAttachments(files: Blob[], name?: string): Promise<string[]
     try {
       refs.push(await uploadFile(file, name ?? file.type.replace('/', '.')));
     } catch (e) {
-      if ((e as ApiError).passing) throw e;
+      if ((e as KithError).retryable) throw e;
     }
   }
   return refs;

@@ -2,13 +2,13 @@
 // by accident.
 
 import type { ComponentChildren } from 'preact';
-import type { AlbumItem, Evidence } from '../api/types.gen.ts';
+import type { AlbumItem, Evidence } from '@kith/sdk/types';
 import { isEncryptedFile, itemsOf, linkOf, refOf } from '../files/content.ts';
 import { Document } from '../files/document.tsx';
 import { Tile } from '../files/tile.tsx';
 import { Voice } from '../files/voice.tsx';
 import { fullPreviewText } from '../messages/preview.ts';
-import type { Message } from '../store/log.ts';
+import type { Message } from '@kith/sdk/log';
 import { Lazy } from '../ui/lazy.tsx';
 import { extractText } from './extract-text.ts';
 

@@ -1,6 +1,6 @@
 // Extracts all text, URLs and contact details from a message, including any that its bubble hides.
 
-import type { Content } from '../api/types.gen.ts';
+import type { Content } from '@kith/sdk/types';
 import { captionOf, itemsOf, linkOf, textOf } from '../files/content.ts';
 
 const some = (all: (string | undefined)[]) => [...new Set(all.filter((text): text is string => Boolean(text)))];

@@ -4,7 +4,7 @@ import { useSignal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
 import { useRef } from 'preact/hooks';
 import { randomId } from '../api/session.ts';
-import type { ApiError, Method, Reply, Request } from '../api/socket.ts';
+import type { KithError, Method, Reply, Request } from '../api/socket.ts';
 import { Icon, type IconName } from '../ui/icons.tsx';
 import { RowLabel } from '../ui/rows.tsx';
 import { errorText, request } from './api.ts';
@@ -32,7 +32,7 @@ export function useCommand() {
     try {
       return await request(method, { ...body, request_id: id } as Request<M>);
     } catch (e) {
-      if ((e as ApiError).passing) attempt.current = { command, id };
+      if ((e as KithError).retryable) attempt.current = { command, id };
       error.value = errorText(e);
     } finally {
       busy.value = false;

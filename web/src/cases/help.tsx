@@ -2,7 +2,7 @@
 
 import { useEffect } from 'preact/hooks';
 import { closeCode } from '../api/socket.ts';
-import type { OwnCase } from '../api/types.gen.ts';
+import type { OwnCase } from '@kith/sdk/types';
 import { formatShortDate, t } from '../i18n/all.ts';
 import { useQuery } from '../tribes/queries.ts';
 import { Rows } from '../ui/rows.tsx';

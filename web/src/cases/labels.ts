@@ -1,4 +1,4 @@
-import type { CaseKind, OwnCase } from '../api/types.gen.ts';
+import type { CaseKind, OwnCase } from '@kith/sdk/types';
 import { cachedFormatter } from '../i18n/index.ts';
 import type { IconName } from '../ui/icons.tsx';
 import { strings } from './strings.ts';

@@ -1,7 +1,7 @@
 // Lazy-loads the sheets for cases.
 
 import type { Dialog } from '../store/dialog.ts';
-import type { Message } from '../store/log.ts';
+import type { Message } from '@kith/sdk/log';
 import type { ReportOptions, ReportTarget } from './types.ts';
 
 /** report opens the report sheet. */

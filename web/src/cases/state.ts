@@ -1,7 +1,7 @@
 // The user's own cases and staff roles. The navigation bar needs both.
 
 import { computed } from '@preact/signals';
-import type { OwnCase, StaffMemberRole } from '../api/types.gen.ts';
+import type { OwnCase, StaffMemberRole } from '@kith/sdk/types';
 import { userResource } from '../store/resource.ts';
 
 export const ownCases = userResource<readonly OwnCase[]>({

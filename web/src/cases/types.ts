@@ -1,6 +1,6 @@
 // Types for the features that open or extend the case screens.
 
-import type { Case, CaseDecision, CaseEntry, SendReportRequest } from '../api/types.gen.ts';
+import type { Case, CaseDecision, CaseEntry, SendReportRequest } from '@kith/sdk/types';
 
 export interface CasePanelProps {
   case: Case;

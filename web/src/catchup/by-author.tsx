@@ -1,7 +1,7 @@
 // Search results grouped by author, for "Who said what about…".
 
 import { call } from '../api/socket.ts';
-import type { FoundMessage } from '../api/types.gen.ts';
+import type { FoundMessage } from '@kith/sdk/types';
 import { titleOf } from '../dialogs/list.tsx';
 import { ChatAvatar, PersonAvatar } from '../ui/avatar.tsx';
 import { Origin } from '../messages/origin.tsx';

@@ -1,6 +1,6 @@
 // The parts of a conversation's digest: message counts by author, topics and highlighted messages.
 
-import type { Highlight, HighlightReason, MissedResponse } from '../api/types.gen.ts';
+import type { Highlight, HighlightReason, MissedResponse } from '@kith/sdk/types';
 import { titleOf } from '../dialogs/list.tsx';
 import { PersonAvatar } from '../ui/avatar.tsx';
 import { Icon, type IconName } from '../ui/icons.tsx';

@@ -2,7 +2,7 @@
 
 import { useSignal } from '@preact/signals';
 import { call, connected } from '../api/socket.ts';
-import type { MissedRequest } from '../api/types.gen.ts';
+import type { MissedRequest } from '@kith/sdk/types';
 import { Icon } from '../ui/icons.tsx';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
 import { searchIn, searchText } from '../search/state.ts';

@@ -1,7 +1,7 @@
 // Helpers for quoted messages. Quotes are never persisted, and are refetched when a quoted message may
 // have changed.
 
-import type { Quote } from '../api/types.gen.ts';
+import type { Quote } from '@kith/sdk/types';
 import { authorOf } from '../dialogs/list.tsx';
 import { toChat, toComment, toTribe } from '../route.ts';
 import { alters, removes } from '../search/hits.ts';

@@ -1,7 +1,7 @@
 // The reminder list, and the banner for due reminders.
 
 import { call, connected } from '../api/socket.ts';
-import type { ReminderItem } from '../api/types.gen.ts';
+import type { ReminderItem } from '@kith/sdk/types';
 import { titleOf } from '../dialogs/list.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { pending, enqueue } from '../store/outbox.ts';

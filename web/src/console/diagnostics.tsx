@@ -1,7 +1,7 @@
 // Totals of the crash and usage reports that users have opted in to.
 
 import { useState } from 'preact/hooks';
-import type { DiagnosticCount, DiagnosticCountMetric } from '../api/types.gen.ts';
+import type { DiagnosticCount, DiagnosticCountMetric } from '@kith/sdk/types';
 import { noPolling, tenant, useQuery } from './api.ts';
 import { Card, Page, Table, Tabs } from './components.tsx';
 import { formatNumber } from './metrics.ts';

@@ -7,6 +7,7 @@ import '../ui/kith.css';
 import './console.css';
 import { Icon, Logo, type IconName } from '../ui/icons.tsx';
 import { signIn, signOut, signInError, tenant, useQuery } from './api.ts';
+import { Calls } from './calls.tsx';
 import { Campaign, Campaigns } from './campaigns.tsx';
 import { Cluster } from './cluster.tsx';
 import { Conversation, Conversations, Live } from './conversations.tsx';
@@ -44,6 +45,7 @@ const places: NavItem[] = [
   { path: 'tenants', name: 'Tenants', icon: 'tribes', All: Tenants, One: Tenant, under: 'System' },
   { path: 'storage', name: 'Storage', icon: 'store', All: Storage },
   { path: 'cluster', name: 'Cluster', icon: 'globe', All: Cluster },
+  { path: 'calls', name: 'Calls', icon: 'call', All: Calls },
   { path: 'backups', name: 'Backups', icon: 'box', All: Backups },
   { path: 'encryption', name: 'Encryption', icon: 'lock', All: Encryption },
   { path: 'log', name: 'Logs', icon: 'file', All: Log },

@@ -13,7 +13,11 @@ export type Metric =
   | 'memory_bytes'
   | 'free_bytes'
   | 'store_bytes'
-  | 'file_bytes';
+  | 'file_bytes'
+  | 'relay_calls'
+  | 'relay_allocations'
+  | 'relay_mbit'
+  | 'relay_drops';
 export type Metrics = Partial<Record<Metric, number>>;
 export interface Point {
   at: string;

@@ -70,7 +70,17 @@ export function Overview({ asked }: { asked: Query<Report> }) {
 }
 
 /** MetricTile shows a metric and its sparkline. If `unit` is omitted, the value is formatted as bytes. */
-function MetricTile({ name, figure, unit, hint }: { name: string; figure: Metric; unit?: string; hint: string }) {
+export function MetricTile({
+  name,
+  figure,
+  unit,
+  hint,
+}: {
+  name: string;
+  figure: Metric;
+  unit?: string;
+  hint: string;
+}) {
   const { now, chart } = report.value;
   const [value, of] = unit === undefined ? size(now[figure]) : [formatNumber(now[figure]), unit];
   return (

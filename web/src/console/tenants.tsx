@@ -6,12 +6,14 @@ import { apiRequest, tenant, useQuery } from './api.ts';
 import { Card, confirmation, Page, PropertyList, runAction, showToast, Table, usePages } from './components.tsx';
 import { Field, FormDialog } from './form-dialog.tsx';
 import { formatDateTime, report } from './metrics.ts';
+import { TenantUsage } from './tenant-usage.tsx';
 
 interface TenantInfo {
   tenant: string;
   source: 'config' | 'store';
   state: 'active' | 'suspended';
   profile: string;
+  plan?: string;
   app_key?: string;
   client_id?: string;
   created?: string;
@@ -23,6 +25,7 @@ interface TenantPage {
   tenants: TenantInfo[];
   next?: string;
   total: number;
+  plans?: string[];
 }
 interface Credentials {
   tenant: string;
@@ -90,13 +93,14 @@ export function Tenants() {
                 ['Tenant', (t) => <a href={`#/tenants/${t.tenant}`}>{t.tenant}</a>],
                 ['Status', (t) => <State of={t} />],
                 ['Profile', (t) => t.profile],
+                ['Plan', (t) => t.plan ?? '–'],
                 ['App key', (t) => t.app_key ?? '–', 'long'],
                 ['Created', (t) => (t.created ? formatDateTime(t.created) : 'Configuration file'), 'num'],
               ]}
             />
           </Card>
           {pages(page)}
-          {creating.value && <CreateDialog close={show(false)} />}
+          {creating.value && <CreateDialog plans={page.plans} close={show(false)} />}
         </>
       )}
     </Page>
@@ -120,8 +124,9 @@ export function Tenant({ id }: { id: string }) {
           <StoredTenant of={t} reload={asked.again} />
         ) : (
           <>
-            <PropertyList all={{ Status: <State of={t} />, Profile: t.profile }} />
+            <PropertyList all={{ Status: <State of={t} />, Profile: t.profile, Plan: t.plan ?? 'None' }} />
             <p class="soft">To change this tenant, edit the configuration file.</p>
+            <TenantUsage tenant={id} />
           </>
         )
       }
@@ -157,6 +162,7 @@ function StoredTenant({ of: t, reload }: { of: TenantInfo; reload: () => void })
         all={{
           Status: <State of={t} />,
           ...(t.delete_at && { 'Will be deleted': formatDateTime(t.delete_at) }),
+          Plan: t.plan ?? 'None',
           'App key': t.app_key,
           'Client ID': <code>{t.client_id}</code>,
           Created: formatDateTime(t.created),
@@ -191,6 +197,7 @@ function StoredTenant({ of: t, reload }: { of: TenantInfo; reload: () => void })
           Delete
         </button>
       </div>
+      {!t.problem && <TenantUsage key={JSON.stringify(t.settings)} tenant={t.tenant} />}
       {Dialog.value && <Dialog.value of={t} close={show()} />}
     </>
   );
@@ -201,7 +208,7 @@ interface DialogProps {
   close: () => void;
 }
 
-const CreateDialog = ({ close }: { close: () => void }) => (
+const CreateDialog = ({ plans, close }: { plans?: string[]; close: () => void }) => (
   <FormDialog title="New tenant" button="Create" close={close} submit={(form) => issueSecret('tenants/create', form)}>
     <Field label="Name">
       <input name="tenant" required autocapitalize="off" placeholder="Lowercase letters, digits and hyphens" />
@@ -213,6 +220,16 @@ const CreateDialog = ({ close }: { close: () => void }) => (
         ))}
       </select>
     </Field>
+    {plans && (
+      <Field label="Plan">
+        <select name="plan">
+          <option value="">None</option>
+          {plans.map((name) => (
+            <option>{name}</option>
+          ))}
+        </select>
+      </Field>
+    )}
     <Field label="Organization">
       <input name="org" placeholder="Same as the name" />
     </Field>
@@ -258,7 +275,7 @@ async function issueSecret(path: string, body: object) {
 
 function SettingsDialog({ of: t, close }: DialogProps) {
   // Only edited settings are sent, so that secrets and another operator's changes are kept.
-  const before = useSignal<Record<string, string>>({ profile: t.profile, ...t.settings }).value;
+  const before = useSignal<Record<string, string>>({ profile: t.profile, plan: '', ...t.settings }).value;
   const added = useSignal([0]);
   const save = async (form: Record<string, string>) => {
     const changes = [

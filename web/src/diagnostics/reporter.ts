@@ -3,7 +3,7 @@
 
 import { computed, effect } from '@preact/signals';
 import { session } from '../api/session.ts';
-import type { DiagnosticCount, DiagnosticCountMetric, DiagnosticCountScreen } from '../api/types.gen.ts';
+import type { DiagnosticCount, DiagnosticCountMetric, DiagnosticCountScreen } from '@kith/sdk/types';
 import { route, type Route } from '../route.ts';
 import { diagnosticsAllowed } from './entry.ts';
 

@@ -37,7 +37,7 @@ export function confirmClear(d: Dialog, deleteChat: boolean) {
 }
 
 function clear(conversation_id: number, delete_chat: boolean, both: boolean) {
-  for (const item of pending('Messages.Send', conversation_id)) if (item.refused) discard(item.id);
+  for (const item of pending('Messages.Send', conversation_id)) if (item.error) discard(item.id);
   if (both) void enqueue('Directs.Clear', { conversation_id });
   // Messages that this device has not received are kept, because the command may wait in the outbox.
   void enqueue('Messages.ClearHistory', {

@@ -1,7 +1,7 @@
 // Finds or creates direct chats.
 
 import { effect } from '@preact/signals';
-import { call, type ApiError } from '../api/socket.ts';
+import { call, type KithError } from '../api/socket.ts';
 import { isSecret } from '../encryption/state.ts';
 import { navigate, route, toChat } from '../route.ts';
 import type { Dialog } from '../store/dialog.ts';
@@ -37,6 +37,6 @@ export async function openSoon(reply: Promise<{ conversation_id?: number }>) {
       queueMicrotask(() => stop());
     });
   } catch (e) {
-    lastError.value = (e as ApiError).message;
+    lastError.value = (e as KithError).message;
   }
 }

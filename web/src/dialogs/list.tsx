@@ -1,12 +1,23 @@
 // The chat list. Pinned chats come first; the rest are sorted by latest message.
 
+import { mayBeSent } from '@kith/sdk/core';
 import { useComputed, useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import type { ChatFolder } from '../api/types.gen.ts';
+import type { ChatFolder } from '@kith/sdk/types';
 import { hasEncryptedChats, loadChatScreens, Lock } from '../encryption/entry.tsx';
-import { hasPosts, isBot, isMuted, isSaved, isService, isUnread, type Dialog, type Folder } from '../store/dialog.ts';
+import {
+  hasPosts,
+  isBot,
+  isMuted,
+  isSaved,
+  isService,
+  isUnread,
+  isMissedCall,
+  type Dialog,
+  type Folder,
+} from '../store/dialog.ts';
 import { archived, chats, log, me, nameOf, person, requests } from '../store/state.ts';
-import { isMessage, type Message } from '../store/log.ts';
+import { isMessage, type Message } from '@kith/sdk/log';
 import { pending } from '../store/outbox.ts';
 import { hasSynced } from '../store/sync.ts';
 import { chatsIn, folderList, loadFolderSheets } from '../folders/state.ts';
@@ -373,13 +384,13 @@ function PreviewLine({ dialog: d, last, here }: { dialog: Dialog; last?: Message
         </>
       ) : sending ? (
         <>
-          {sending.refused && !sending.doubtful ? <span class="unsent">{t.unsent}</span> : `${t.you}:`}{' '}
+          {sending.error && !mayBeSent(sending) ? <span class="unsent">{t.unsent}</span> : `${t.you}:`}{' '}
           {previewText({ content: sending.request.content })}
         </>
       ) : last ? (
         <>
           {by && !isSaved(d) && <b>{by}: </b>}
-          {previewText(last.body)}
+          {last.by !== me.value && isMissedCall(last.body.content?.call) ? t.missedCall : previewText(last.body)}
         </>
       ) : (
         <span class="faint">{t.nothingSaid}</span>

@@ -1,21 +1,13 @@
 // The backup section of Settings > Encryption.
 
+import { backupItem, settingsItem, type BackupSettings } from '@kith/sdk/encryption/vault';
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { connected } from '../api/socket.ts';
 import { formatDateTime, formatDuration, t } from '../i18n/all.ts';
 import { RowLabel, Rows, Select, Switch } from '../ui/rows.tsx';
 import { confirm } from '../ui/sheet.tsx';
-import {
-  backingUp,
-  backUp,
-  backupItem,
-  configureBackup,
-  deleteBackup,
-  restoreBackup,
-  settingsItem,
-  type BackupSettings,
-} from './backup.ts';
+import { backingUp, backUp, configureBackup, deleteBackup, restoreBackup } from './backup.ts';
 import { showError } from './secret.tsx';
 import { strings } from './strings.ts';
 import { pendingPuts, readItem, vault, vaultItem } from './vault.ts';

@@ -1,24 +1,12 @@
 // Backs up the history of encrypted chats to the vault, about once a day while the app is open.
 
+import { backupItem, settingsItem, type BackupSettings } from '@kith/sdk/encryption/vault';
 import { computed, effect, signal } from '@preact/signals';
 import { call, connected } from '../api/socket.ts';
-import { randomId } from '../api/session.ts';
 import { load, save } from '../store/persist.ts';
 import { serverNow } from '../store/time.ts';
-import { deviceState, engine } from './state.ts';
-import { pendingPuts, putItem, readItem, sealItem, vault, vaultItem } from './vault.ts';
-
-/** The vault items. The settings have their own, so that backups stay on after a backup expires. */
-export const [backupItem, settingsItem] = ['backup', 'settings/backup'];
-
-export interface BackupSettings {
-  days: number; // How long the server keeps a backup, or 0 for no limit.
-}
-
-/** The data of the item `backup`. Its file is the result of `exportHistory`. */
-interface Backup {
-  id: string;
-}
+import { deviceState } from './state.ts';
+import { mergeBackup, pendingPuts, prepareBackup, putItem, readItem, vault, vaultItem } from './vault.ts';
 
 const dayMs = 86_400_000;
 /** How often an open tab checks whether a backup is due, in ms. */
@@ -35,12 +23,8 @@ export const backingUp = signal(false);
 
 /** restoreBackup adds the backup's messages to this device, and returns how many were new. */
 export async function restoreBackup(): Promise<number> {
-  const [{ ref, value }, { fetchFile }] = await Promise.all([
-    readItem<Backup>(backupItem),
-    import('../files/fetch.ts'),
-  ]);
-  const added = await engine.importHistory(new Uint8Array(await (await fetchFile({ ref }, '')).arrayBuffer()));
-  await save(mergedRow, value.id);
+  const { id, added } = await mergeBackup();
+  await save(mergedRow, id);
   return added;
 }
 
@@ -58,23 +42,11 @@ export const backUp = (maxAgeMs = 0) =>
   });
 
 async function replaceBackup(version?: number) {
-  const { days } = (await readItem<BackupSettings>(settingsItem)).value;
-  // Another device's backup can have messages that this one lacks, and replacing it would lose them.
+  const settings = (await readItem<BackupSettings>(settingsItem)).value;
   const merged = (await load<string>(mergedRow)).get(mergedRow);
-  if (version && (await readItem<Backup>(backupItem)).value.id !== merged) await restoreBackup();
-  const id = randomId();
-  const [history, data, { enqueueWithFiles }] = await Promise.all([
-    engine.exportHistory(),
-    sealItem(backupItem, { id } satisfies Backup),
-    import('../files/send.ts'),
-  ]);
-  await enqueueWithFiles('Vault.Put', (add) => ({
-    name: backupItem,
-    version,
-    data,
-    ref: add(new Blob([history.data as Uint8Array<ArrayBuffer>]), 'backup.age', 'original').ref,
-    ttl_seconds: (days * dayMs) / 1000,
-  }));
+  const { id, file, request } = await prepareBackup(settings, version, merged);
+  const { enqueueWithFiles } = await import('../files/send.ts');
+  await enqueueWithFiles('Vault.Put', (add) => ({ ...request, ref: add(file, file.name, 'original').ref }));
   await save(mergedRow, id);
 }
 

@@ -7,7 +7,7 @@ import { toSettings } from '../route.ts';
 import type { Dialog } from '../store/dialog.ts';
 import { nameOf, person } from '../store/state.ts';
 import { Icon, type IconName } from '../ui/icons.tsx';
-import type { MessageStatus } from './engine/api.ts';
+import type { MessageStatus } from '@kith/sdk/encryption/engine/api';
 import { acceptIdentity, openSafetyNumber } from './safety.tsx';
 import { endSecretChat } from './secret.tsx';
 import { chatStates, deviceState, isSecret, trust } from './state.ts';

@@ -1,9 +1,10 @@
 // The sheets for the recovery key, for linking a device, and for resetting the identity.
 
+import { confirmationCode } from '@kith/sdk/encryption/link';
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { showStepInSheet } from '../accounts/step.tsx';
-import { ApiError } from '../api/socket.ts';
+import { KithError } from '../api/socket.ts';
 import { Copy } from '../groups/link.tsx';
 import { t } from '../i18n/all.ts';
 import { compactNumber } from '../i18n/digits.ts';
@@ -43,15 +44,6 @@ export const confirmReset = () =>
     main: [strings.resetAction, () => engine.resetIdentity().then(showRecoveryKey), 'bad'],
     others: [[t.cancel, closeSheet]],
   });
-
-/**
- * confirmationCode returns 6 digits that depend on a link. Typing them shows that the user can see the new
- * device, so that one click on a link from someone else cannot give away the recovery key.
- */
-async function confirmationCode(recipient: string): Promise<string> {
-  const digest = await crypto.subtle.digest('SHA-256', new TextEncoder().encode(recipient));
-  return String(new DataView(digest).getUint32(0) % 1e6).padStart(6, '0');
-}
 
 export const showLinkCode = () => openSheet(LinkCodeSheet);
 
@@ -96,7 +88,7 @@ function LinkCodeSheet() {
 export function approveDevice(recipient: string) {
   const tell = (says: string) => showStepInSheet({ title: strings.link, says, main: [t.understood, closeSheet] });
   const approve = async (typed: string) => {
-    if (compactNumber(typed) !== (await confirmationCode(recipient))) throw new ApiError('invalid', strings.wrongCode);
+    if (compactNumber(typed) !== (await confirmationCode(recipient))) throw new KithError('invalid', strings.wrongCode);
     await engine.approveLink(recipient);
     tell(strings.approved);
   };

@@ -7,7 +7,7 @@ import { fetchFile, saveBlob } from '../files/fetch.ts';
 import { enqueueWithFiles } from '../files/send.ts';
 import { t } from '../i18n/all.ts';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
-import { decryptFile, encryptFile } from './files.ts';
+import { decryptFile, encryptFile } from '@kith/sdk/encryption/files';
 import type { PassportDocument } from './passport.tsx';
 import { showError } from './secret.tsx';
 import { strings } from './strings.ts';

@@ -10,7 +10,7 @@ import { formatBytes, t } from '../i18n/all.ts';
 import { Icon } from '../ui/icons.tsx';
 import { RowLabel, Rows } from '../ui/rows.tsx';
 import { confirm } from '../ui/sheet.tsx';
-import type { FileSecret } from './files.ts';
+import type { FileSecret } from '@kith/sdk/encryption/files';
 import { showError } from './secret.tsx';
 import { strings } from './strings.ts';
 import { pendingPuts, readItem, vault } from './vault.ts';

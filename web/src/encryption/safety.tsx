@@ -8,7 +8,7 @@ import { me, nameOf, person } from '../store/state.ts';
 import { Icon } from '../ui/icons.tsx';
 import { QRCode } from '../ui/qr-code.tsx';
 import { openSheet, Sheet } from '../ui/sheet.tsx';
-import type { Safety } from './engine/api.ts';
+import type { Safety } from '@kith/sdk/encryption/engine/api';
 import { showError } from './secret.tsx';
 import { deviceState, engine, trust } from './state.ts';
 import { strings } from './strings.ts';
@@ -76,6 +76,11 @@ function SafetyNumber({ user, safety, scanned }: { user: string; safety: Safety;
         <p class="small soft">{strings.safetySays(name)}</p>
       </div>
       <footer class="ends">
+        {safety.trust === 'changed' && (
+          <button class="button" disabled={differs} onClick={() => acceptIdentity(user)}>
+            {strings.accept}
+          </button>
+        )}
         <button class={verified ? 'button' : 'button main'} disabled={differs && !verified} onClick={toggle}>
           {verified ? strings.clearVerified : strings.markVerified}
         </button>

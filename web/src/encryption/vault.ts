@@ -1,7 +1,8 @@
 // The list of the user's vault items, and access to their encrypted data.
 
+import { keySavedItem, openVault } from '@kith/sdk/encryption/vault';
 import { call } from '../api/socket.ts';
-import type { VaultEntry } from '../api/types.gen.ts';
+import type { VaultEntry } from '@kith/sdk/types';
 import { enqueue, outbox, type OutboxItem } from '../store/outbox.ts';
 import { userResource } from '../store/resource.ts';
 import { deviceState, engine } from './state.ts';
@@ -25,31 +26,17 @@ export const pendingPuts = (prefix: string) =>
       s.method === 'Vault.Put' && Boolean((s as OutboxItem<'Vault.Put'>).request.name?.startsWith(prefix)),
   );
 
-/** sealItem returns an item's `data`. It includes the name, so that the server cannot swap two items. */
-export async function sealItem(name: string, value: object): Promise<string> {
-  const sealed = await engine.seal(new TextEncoder().encode(JSON.stringify({ ...value, item: name })));
-  return btoa(String.fromCharCode(...sealed));
-}
-
-/** readItem fetches and decrypts an item. It throws unless one of the user's devices wrote it. */
-export async function readItem<T>(name: string): Promise<VaultEntry & { value: T }> {
-  const entry = await call('Vault.Get', { name });
-  const opened = await engine.unseal(Uint8Array.from(atob(entry.data ?? ''), (c) => c.charCodeAt(0)));
-  const value = JSON.parse(new TextDecoder().decode(opened));
-  if (value.item !== name) throw new Error('');
-  return { ...entry, value };
-}
+export const { sealItem, readItem, mergeBackup, prepareBackup } = openVault(call, engine, async (ref) =>
+  (await import('../files/fetch.ts')).fetchFile({ ref }, ''),
+);
 
 /** putItem creates or replaces an item that has no file. */
 export async function putItem(name: string, value: object) {
   await enqueue('Vault.Put', { name, version: vaultItem(name)?.version, data: await sealItem(name, value) });
 }
 
-/** The item that records that the user has saved the recovery key. An identity reset deletes it with the key. */
-const keySaved = 'recovery-key-saved';
-
-export const isKeyUnsaved = () => deviceState.value === 'ready' && Boolean(vault.value) && !vaultItem(keySaved);
+export const isKeyUnsaved = () => deviceState.value === 'ready' && Boolean(vault.value) && !vaultItem(keySavedItem);
 
 export async function markKeySaved() {
-  if (!vaultItem(keySaved)) await putItem(keySaved, {});
+  if (!vaultItem(keySavedItem)) await putItem(keySavedItem, {});
 }

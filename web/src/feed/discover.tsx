@@ -2,8 +2,8 @@
 
 import { effect, signal, useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { call, connected, type ApiError } from '../api/socket.ts';
-import type { DiscoverRequest } from '../api/types.gen.ts';
+import { call, connected, type KithError } from '../api/socket.ts';
+import type { DiscoverRequest } from '@kith/sdk/types';
 import { Icon } from '../ui/icons.tsx';
 import { isMinor } from '../people/minor.ts';
 import { toTribe } from '../route.ts';
@@ -115,14 +115,14 @@ export function Discover({ tag }: { tag?: string }) {
 }
 
 function Results({ sought }: { sought: DiscoverRequest }) {
-  const refused = useSignal<ApiError | undefined>(undefined);
+  const refused = useSignal<KithError | undefined>(undefined);
   const ask = (cursor: string) =>
     call('Discovery.Find', { ...sought, cursor }).then(
       (page) => {
         refused.value = undefined;
         return page;
       },
-      (no: ApiError) => {
+      (no: KithError) => {
         throw (refused.value = no);
       },
     );

@@ -3,7 +3,7 @@
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import { call, connected } from '../api/socket.ts';
-import type { PostItem } from '../api/types.gen.ts';
+import type { PostItem } from '@kith/sdk/types';
 import { Icon } from '../ui/icons.tsx';
 import { markSeen } from '../messages/read-marker.ts';
 import { toTribe } from '../route.ts';

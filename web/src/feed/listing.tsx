@@ -2,8 +2,8 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { call, type ApiError } from '../api/socket.ts';
-import type { SetListedPageRequest } from '../api/types.gen.ts';
+import { call, type KithError } from '../api/socket.ts';
+import type { SetListedPageRequest } from '@kith/sdk/types';
 import { RowLabel, Rows, Switch } from '../ui/rows.tsx';
 import { parseTags } from '../nearby/tags.ts';
 import { lastError } from '../store/outbox.ts';
@@ -45,8 +45,8 @@ function ListingFields() {
         await call('Discovery.SetPage', { ...(await call('Discovery.GetPage', {})), ...change });
         await again();
       })
-      .catch((no: ApiError) => {
-        lastError.value = no.passing ? t.offline : errorMessage(no.message);
+      .catch((no: KithError) => {
+        lastError.value = no.retryable ? t.offline : errorMessage(no.message);
       });
   };
   const [{ value: middle }, place] = useQuery(

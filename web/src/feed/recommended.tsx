@@ -2,8 +2,8 @@
 // in the feed.
 
 import { useSignal } from '@preact/signals';
-import { call, connected, type ApiError } from '../api/socket.ts';
-import type { Recommendation as Item } from '../api/types.gen.ts';
+import { call, connected, type KithError } from '../api/socket.ts';
+import type { Recommendation as Item } from '@kith/sdk/types';
 import { Icon } from '../ui/icons.tsx';
 import { Lazy } from '../ui/lazy.tsx';
 import { Rows, Switch } from '../ui/rows.tsx';
@@ -88,8 +88,8 @@ function List() {
       () => {
         gone.value = [...gone.value, keyOf(what)];
       },
-      (no: ApiError) => {
-        lastError.value = no.passing ? t.offline : errorMessage(no.message);
+      (no: KithError) => {
+        lastError.value = no.retryable ? t.offline : errorMessage(no.message);
       },
     );
   const shown = all?.filter(

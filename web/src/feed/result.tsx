@@ -1,6 +1,6 @@
 // Renders a search result or recommendation from its public information.
 
-import type { DiscoveryItem } from '../api/types.gen.ts';
+import type { DiscoveryItem } from '@kith/sdk/types';
 import { MeetupRow } from '../meetups/row.tsx';
 import { Avatar, GroupAvatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';

@@ -32,7 +32,7 @@ export function Attachment(carrier: AttachmentProps) {
           ))}
         </div>
       ))}
-      {sending && uploading(sending) && !sending.refused && (
+      {sending && uploading(sending) && !sending.error && (
         <div class="going">
           <span class="pill num">{uploadProgress(sending).says}</span>
           <ProgressRing sending={sending} />

@@ -2,10 +2,11 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
-import type { Content } from '../api/types.gen.ts';
+import type { Content } from '@kith/sdk/types';
 import { formatBytes, t } from '../i18n/index.ts';
 import { Icon } from '../ui/icons.tsx';
-import { formatPlayTime, pauseOthers } from './common.tsx';
+import { formatPlayTime } from '../i18n/play-time.ts';
+import { pauseOthers } from './common.tsx';
 import { Document, Name } from './document.tsx';
 import { attachmentPlace, download, isFinal, toFileError, type FileError } from './fetch.ts';
 import type { AttachmentProps } from './frame.tsx';

@@ -1,6 +1,6 @@
 // LRU cache of downloaded files. It is memory-only, so no files remain after the page closes.
 
-import type { FilePlace } from '../api/types.gen.ts';
+import type { FilePlace } from '@kith/sdk/types';
 
 /** Image sizes, smallest first. The empty string means the original. */
 export const sizes = ['small', 'medium', ''] as const;

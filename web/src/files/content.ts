@@ -1,8 +1,9 @@
 // Content accessors and layout for messages with attachments. Part of the initial bundle.
 
-import type { AlbumItem, Content } from '../api/types.gen.ts';
-import { textOf } from '../store/text.ts';
+import type { AlbumItem, Content } from '@kith/sdk/types';
+import { textOf } from '@kith/sdk';
 
+export { encryptedPrefix, isEncryptedFile, maxCiphertextBytes, maxEncryptedBytes } from '@kith/sdk/encrypted-refs';
 export { textOf };
 
 /** itemsOf returns a message's images and videos, excluding view-once photos. */
@@ -18,13 +19,6 @@ export const linkOf = (c: Content = {}) => c.link ?? c.post?.link ?? c.text?.pre
 
 /** isHosted reports whether this server serves a ref: an upload or a built-in sticker. */
 export const isHosted = (ref = '') => /^kith(-|_sticker_)/.test(ref);
-
-/** encryptedPrefix starts the ref of an encrypted file. The file's ID follows. */
-export const encryptedPrefix = 'kith-encrypted-';
-export const isEncryptedFile = (ref = '') => ref.startsWith(encryptedPrefix);
-
-/** The size limit for encrypted files, which the browser must hold in memory to check and decrypt them. */
-export const maxEncryptedBytes = 100 * 2 ** 20;
 
 const captioned = ['image', 'video', 'album', 'file'] as const;
 

@@ -2,7 +2,7 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect, useMemo } from 'preact/hooks';
-import { call, connected, type ApiError } from '../api/socket.ts';
+import { call, connected, type KithError } from '../api/socket.ts';
 import { randomId } from '../api/session.ts';
 import { Icon, type IconName } from '../ui/icons.tsx';
 import { lastError, uploading, type OutboxItem } from '../store/outbox.ts';
@@ -45,7 +45,7 @@ export function Name({ name }: { name: string }) {
 }
 
 export function FileRow({ icon, name, says, does, sending, stop, act }: FileRowProps) {
-  const going = sending && uploading(sending) && !sending.refused ? sending : undefined;
+  const going = sending && uploading(sending) && !sending.error ? sending : undefined;
   const inner = (
     <>
       {going ? (
@@ -156,7 +156,8 @@ export function ViewOnceImage({ conversation: conversation_id, message, sending 
       if (expiryOf(place)) viewOnce(conversation_id, message!);
     } catch (no) {
       if (isFinal(toFileError(no))) saveExpiry(place, 0);
-      else lastError.value = (no as ApiError).passing === false ? (no as ApiError).message : strings.troubles.failed;
+      else
+        lastError.value = (no as KithError).retryable === false ? (no as KithError).message : strings.troubles.failed;
     }
   };
   const says = seq && !recalled.value ? '' : end === 0 ? strings.opened : strings.once;

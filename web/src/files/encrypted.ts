@@ -2,9 +2,9 @@
 // usual work: it removes an image's metadata, and computes its size and placeholder.
 
 import { rgbaToThumbHash } from 'thumbhash';
-import { ApiError } from '../api/socket.ts';
-import type { Image } from '../api/types.gen.ts';
-import { encryptFile, withSafeType } from '../encryption/files.ts';
+import { KithError } from '../api/socket.ts';
+import type { Image } from '@kith/sdk/types';
+import { encryptFile, withSafeType } from '@kith/sdk/encryption/files';
 import type { PendingFile } from '../store/outbox.ts';
 import { convertImage } from './convert.ts';
 import { strings } from './strings.ts';
@@ -25,7 +25,7 @@ export async function encryptPart(picked: Blob, { mode }: PendingFile) {
 async function withoutMetadata(image: Blob): Promise<Blob> {
   const typed = await withSafeType(image);
   const copy = typed.type === 'image/gif' ? typed : await convertImage(image, 0);
-  if (!copy) throw new ApiError('invalid', strings.noImage);
+  if (!copy) throw new KithError('invalid', strings.noImage);
   return copy;
 }
 

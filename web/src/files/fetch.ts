@@ -1,15 +1,15 @@
 // Downloads files, using the access token or, for players and browser downloads, a signed URL.
 
+import { fileUrl, requestFile } from '@kith/sdk/download';
 import { useSignal } from '@preact/signals';
 import { useEffect, useMemo } from 'preact/hooks';
-import { httpCall, refreshToken, canRefreshToken } from '../api/http.ts';
-import { connected, ApiError } from '../api/socket.ts';
-import { session } from '../api/session.ts';
-import type { FilePlace } from '../api/types.gen.ts';
+import { auth, httpCall } from '../api/http.ts';
+import { connected, KithError } from '../api/socket.ts';
+import type { FilePlace } from '@kith/sdk/types';
 import { engine } from '../encryption/state.ts';
-import { hides } from '../store/log.ts';
+import { hides } from '@kith/sdk/log';
 import { onEvent } from '../store/sync.ts';
-import { encryptedPrefix, isEncryptedFile, maxEncryptedBytes } from './content.ts';
+import { encryptedPrefix, isEncryptedFile, maxCiphertextBytes } from './content.ts';
 import { find, evict, cacheFile, type Entry, type Size } from './cache.ts';
 
 /** attachmentPlace locates a file of a message. `caseId` is set if the message is a case's evidence. */
@@ -29,7 +29,7 @@ const troubles: Record<string, FileError> = {
   denied: 'refused',
   damaged: 'damaged',
 };
-export const toFileError = (error: unknown): FileError => troubles[(error as ApiError).code] ?? 'failed';
+export const toFileError = (error: unknown): FileError => troubles[(error as KithError).code] ?? 'failed';
 
 /** isFinal reports whether an error is permanent. */
 export const isFinal = (trouble?: FileError) => ['deleted', 'refused', 'foreign', 'damaged'].includes(trouble!);
@@ -53,75 +53,39 @@ export const onFileGone = (tell: (gone: (place: FilePlace) => boolean) => void) 
   });
 onFileGone(evict);
 
-/** ask requests a file. It bypasses the browser's HTTP cache, which cannot be cleared on sign-out. */
-async function ask(
-  method: 'GET' | 'HEAD',
-  { ref, ...place }: FilePlace,
-  size: Size,
-  signal?: AbortSignal,
-): Promise<Response> {
-  const query = new URLSearchParams(
-    Object.entries({ ...place, size }).flatMap(([name, value]) => (value ? [[name, String(value)]] : [])),
-  );
-  const path = isEncryptedFile(ref)
-    ? `encrypted-files/${encodeURIComponent(ref!.slice(encryptedPrefix.length))}` // The server must not learn the chat.
-    : `files/${encodeURIComponent(ref!)}?${query}`;
-  const get = (token?: string) =>
-    fetch(`/v1/${path}`, {
-      method,
-      headers: { Authorization: `Bearer ${token}` },
-      cache: 'no-store',
-      signal,
-    });
-  const answer = await get(session()?.token);
-  return answer.status === 401 && canRefreshToken() ? get(await freshToken()) : answer;
-}
-
-/** Permanent errors by HTTP status, for HEAD responses, which have no body. */
-const finalCodes: Record<number, string> = { 403: 'denied', 404: 'not_found', 410: 'expired' };
+const urlOf = (place: FilePlace, size: Size) =>
+  isEncryptedFile(place.ref)
+    ? `/v1/encrypted-files/${encodeURIComponent(place.ref!.slice(encryptedPrefix.length))}` // The server must not learn the chat.
+    : fileUrl('', place, size);
 
 /**
- * requireThere throws an ApiError if the server no longer serves a file. It ignores network errors, so
+ * requireThere throws a KithError if the server no longer serves a file. It ignores network errors, so
  * cached files stay visible offline.
  */
 async function requireThere(place: FilePlace, size: Size, signal: AbortSignal) {
-  const code = await ask('HEAD', place, size, signal).then(
-    ({ status }) => finalCodes[status],
-    () => undefined,
-  );
-  if (code) throw new ApiError(code, '');
+  await requestFile(urlOf(place, size), auth, { method: 'HEAD', signal }).catch((error) => {
+    if (isFinal(toFileError(error))) throw error;
+  });
 }
 
-/** fetchFile downloads a file. It throws an ApiError if the server rejects the request. */
+/** fetchFile downloads a file. It throws a KithError if the server rejects the request. */
 export async function fetchFile(place: FilePlace, size: Size, signal?: AbortSignal): Promise<Blob> {
-  const answer = await ask('GET', place, size, signal);
-  if (!answer.ok) throw new ApiError(((await answer.json()) as { code: string }).code, '');
+  const answer = await requestFile(urlOf(place, size), auth, { signal });
   return isEncryptedFile(place.ref) ? decrypt(place.ref!, answer) : answer.blob();
 }
 
-/** Padding and encryption add at most this fraction to a large file. */
-const maxOverhead = 0.05;
-
 async function decrypt(ref: string, answer: Response): Promise<Blob> {
-  const [secret, { decryptFile }] = await Promise.all([engine.fileKey(ref), import('../encryption/files.ts')]);
-  if (!secret || Number(answer.headers.get('Content-Length')) > maxEncryptedBytes * (1 + maxOverhead)) {
+  const [secret, { decryptFile }] = await Promise.all([engine.fileKey(ref), import('@kith/sdk/encryption/files')]);
+  if (!secret || Number(answer.headers.get('Content-Length')) > maxCiphertextBytes) {
     void answer.body?.cancel();
-    throw new ApiError('damaged', '');
+    throw new KithError('damaged', '');
   }
-  return decryptFile(await answer.blob(), secret).catch(() => Promise.reject(new ApiError('damaged', '')));
+  return decryptFile(await answer.blob(), secret).catch(() => Promise.reject(new KithError('damaged', '')));
 }
 
 /** loadFile returns a whole file from the cache, and downloads it first if necessary. */
 export const loadFile = async (place: FilePlace, signal?: AbortSignal) =>
   find(place, '') ?? cacheFile(place, '', await fetchFile(place, '', signal));
-
-let renewing: Promise<string> | undefined;
-
-/** freshToken refreshes the access token. Concurrent transfers share one refresh. */
-export const freshToken = () =>
-  (renewing ??= refreshToken().finally(() => {
-    renewing = undefined;
-  }));
 
 /** signedUrl returns a file URL that works without an access token. */
 export const signedUrl = async (file: FilePlace) => (await httpCall('Files.Link', { file })).path!;

@@ -1,10 +1,10 @@
 // Reserves space for a message's attachments. It is in the initial bundle, so that the layout does not
 // shift when the attachment code loads.
 
-import type { Content } from '../api/types.gen.ts';
+import type { Content } from '@kith/sdk/types';
 import { Lazy } from '../ui/lazy.tsx';
 import { MessageText, type TextActions } from '../messages/message-text.tsx';
-import type { Message } from '../store/log.ts';
+import type { Message } from '@kith/sdk/log';
 import type { OutboxItem } from '../store/outbox.ts';
 import { captionOf, itemsOf, layout, textOf } from './content.ts';
 

@@ -15,7 +15,8 @@ import { maxEncryptedBytes } from './content.ts';
 import { FileRow } from './document.tsx';
 import { openFilePicker } from './picker.ts';
 import { inspectFile, looksLikeMedia, type PickedFile } from './inspect.ts';
-import { formatPlayTime, useObjectUrl } from './common.tsx';
+import { formatPlayTime } from '../i18n/play-time.ts';
+import { useObjectUrl } from './common.tsx';
 import { sendFiles } from './send.ts';
 import { strings } from './strings.ts';
 

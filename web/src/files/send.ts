@@ -4,12 +4,12 @@ import { signal } from '@preact/signals';
 import { httpCall } from '../api/http.ts';
 import type { Method, Request } from '../api/socket.ts';
 import { randomId } from '../api/session.ts';
-import type { AlbumItem, Content } from '../api/types.gen.ts';
+import type { AlbumItem, Content } from '@kith/sdk/types';
 import { isEncrypted } from '../store/encrypted.ts';
 import { confirm } from '../ui/sheet.tsx';
 import { setDraft, draftIn, saveDraft } from '../messages/drafts.ts';
 import { load, save } from '../store/persist.ts';
-import { lastSeq } from '../store/log.ts';
+import { lastSeq } from '@kith/sdk/log';
 import { discard, outbox, enqueue, type PendingFile, type OutboxItem } from '../store/outbox.ts';
 import { log } from '../store/state.ts';
 import { t } from '../i18n/index.ts';
@@ -67,7 +67,7 @@ export type AddFile = (blob: Blob, name: string, mode?: PendingFile['mode']) => 
 export function enqueueWithFiles<M extends Method>(
   method: M,
   make: (add: AddFile) => Omit<Request<M>, 'request_id'>,
-  more?: Pick<OutboxItem, 'since' | 'batch'>,
+  more?: Pick<OutboxItem, 'afterSeq' | 'batch'>,
 ) {
   const [id, parts, blobs] = [randomId(), [] as PendingFile[], [] as Blob[]];
   const request = make((blob, name, mode) => {
@@ -91,7 +91,7 @@ export function enqueueWithFiles<M extends Method>(
 type Reply = Request<'Messages.Send'>['reply'];
 
 function send(conversation_id: number, contents: ((add: AddFile) => Content)[], caption: string, reply: Reply) {
-  const more = { since: lastSeq(log(conversation_id).value) ?? 0, batch: randomId() };
+  const more = { afterSeq: lastSeq(log(conversation_id).value) ?? 0, batch: randomId() };
   for (const [i, content] of contents.entries()) {
     enqueueWithFiles(
       'Messages.Send',
@@ -192,8 +192,8 @@ async function sendOriginals({
 /** cancel discards a pending message and deletes its uploaded files from the server. */
 export async function cancel(id: string) {
   const stored = (await load<OutboxItem>(`outbox:${id}`)).get(`outbox:${id}`); // Another tab may have uploaded more.
-  const { parts = [], refused } = stored ?? outbox.value.find((s) => s.id === id) ?? {};
-  if (!refused && parts.every((p) => p.done)) return; // Too late: the message may already be sent.
+  const { parts = [], error } = stored ?? outbox.value.find((s) => s.id === id) ?? {};
+  if (!error && parts.every((p) => p.done)) return; // Too late: the message may already be sent.
   discard(id);
   for (const { ref, secret } of parts) {
     if (ref && secret)

@@ -8,7 +8,7 @@ import { usePages } from '../groups/pagination.ts';
 import { Icon } from '../ui/icons.tsx';
 import { toChat } from '../route.ts';
 import type { Dialog } from '../store/dialog.ts';
-import type { Message } from '../store/log.ts';
+import type { Message } from '@kith/sdk/log';
 import { formatShortTime, language, t } from '../i18n/index.ts';
 import { AudioFile, isAudioFile } from './audio.tsx';
 import { refOf } from './content.ts';

@@ -1,9 +1,9 @@
 // Pages through a conversation's images and videos for the viewer.
 
 import { call } from '../api/socket.ts';
-import type { AlbumItem } from '../api/types.gen.ts';
-import type { LocalMessage } from '../encryption/engine/api.ts';
-import type { Message } from '../store/log.ts';
+import type { AlbumItem } from '@kith/sdk/types';
+import type { LocalMessage } from '@kith/sdk/encryption/engine/api';
+import type { Message } from '@kith/sdk/log';
 import { dialog } from '../store/state.ts';
 import { itemsOf } from './content.ts';
 

@@ -1,7 +1,7 @@
 // Streams video or audio from a signed URL. If the URL is rejected or the connection drops, the player
 // fetches a new URL and resumes at the same position.
 
-import type { FilePlace } from '../api/types.gen.ts';
+import type { FilePlace } from '@kith/sdk/types';
 import type { Entry } from './cache.ts';
 import { isEncryptedFile } from './content.ts';
 import { isFinal, loadFile, signedUrl, retryDelay, toFileError, type FileError } from './fetch.ts';

@@ -2,16 +2,17 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
-import type { AlbumItem, Image, Video } from '../api/types.gen.ts';
+import type { AlbumItem, Image, Video } from '@kith/sdk/types';
 import { engine } from '../encryption/state.ts';
 import { Icon } from '../ui/icons.tsx';
-import type { Message } from '../store/log.ts';
+import type { Message } from '@kith/sdk/log';
 import { lastError } from '../store/outbox.ts';
 import { t } from '../i18n/index.ts';
 import type { Size } from './cache.ts';
 import { attachmentPlace, isFinal, loadFile, toFileError, useFile } from './fetch.ts';
 import type { AttachmentProps } from './frame.tsx';
-import { formatPlayTime, FileErrorLabel, useBlur, useOutboxUrl } from './common.tsx';
+import { formatPlayTime } from '../i18n/play-time.ts';
+import { FileErrorLabel, useBlur, useOutboxUrl } from './common.tsx';
 import { isEncryptedFile, isHosted, itemsOf } from './content.ts';
 import { isCovered } from './slides.ts';
 import { strings } from './strings.ts';

@@ -2,7 +2,7 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
-import type { FilePlace } from '../api/types.gen.ts';
+import type { FilePlace } from '@kith/sdk/types';
 import { t } from '../i18n/index.ts';
 import type { FileError } from './fetch.ts';
 import { play } from './stream.ts';

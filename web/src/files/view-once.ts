@@ -2,7 +2,7 @@
 // offline.
 
 import { signal } from '@preact/signals';
-import type { FilePlace } from '../api/types.gen.ts';
+import type { FilePlace } from '@kith/sdk/types';
 import { load, save } from '../store/persist.ts';
 
 const keyOf = (p: FilePlace) => `once:${p.conversation_id}:${p.seq}:`;

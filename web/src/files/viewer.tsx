@@ -3,15 +3,15 @@
 import { useSignal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
-import { connected, type ApiError } from '../api/socket.ts';
+import { connected, type KithError } from '../api/socket.ts';
 import { throttled } from '../api/throttle.ts';
-import type { FilePlace } from '../api/types.gen.ts';
+import type { FilePlace } from '@kith/sdk/types';
 import { authorOf } from '../dialogs/list.tsx';
-import type { LocalMessage } from '../encryption/engine/api.ts';
+import type { LocalMessage } from '@kith/sdk/encryption/engine/api';
 import { Icon, type IconName } from '../ui/icons.tsx';
 import { closeSheet, showModal, openSheet } from '../ui/sheet.tsx';
 import { navigate, toChat } from '../route.ts';
-import type { Message } from '../store/log.ts';
+import type { Message } from '@kith/sdk/log';
 import { dialog, nameOf, person } from '../store/state.ts';
 import { onEvent } from '../store/sync.ts';
 import { formatDateTime, t } from '../i18n/index.ts';
@@ -116,7 +116,7 @@ function useSlides(conversation: number, first: Slide, alone: boolean, among?: S
     const ask = () =>
       among.all().then(
         (all) => (all.some((s) => s.index === shown.value.index) ? (slides.value = all) : leave()),
-        (no: ApiError) => no.passing || leave(),
+        (no: KithError) => no.retryable || leave(),
       );
     const stop = onEvent((e) => {
       if (

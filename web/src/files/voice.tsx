@@ -9,7 +9,8 @@ import { formatNumber, t } from '../i18n/index.ts';
 import { FileRow } from './document.tsx';
 import { attachmentPlace, download, isFinal, useFile } from './fetch.ts';
 import type { AttachmentProps } from './frame.tsx';
-import { pauseOthers, decodeBase64, formatPlayTime, ProgressRing, errorIcons } from './common.tsx';
+import { formatPlayTime } from '../i18n/play-time.ts';
+import { pauseOthers, decodeBase64, ProgressRing, errorIcons } from './common.tsx';
 import { resampled } from './waveform.ts';
 import { strings } from './strings.ts';
 
@@ -47,7 +48,7 @@ export function Voice({
   const times = `${formatNumber(speed.value)}×`;
   return (
     <div class="line voice" role="group" aria-label={`${t.voice}, ${formatPlayTime(whole)}`}>
-      {sending && uploading(sending) && !sending.refused ? (
+      {sending && uploading(sending) && !sending.error ? (
         <ProgressRing sending={sending} />
       ) : (
         <button

@@ -1,5 +1,5 @@
 import { useSignal } from '@preact/signals';
-import { connected, type ApiError, type Method, type Request } from '../api/socket.ts';
+import { connected, type KithError, type Method, type Request } from '../api/socket.ts';
 import { enqueue } from '../store/outbox.ts';
 import { folderList } from './state.ts';
 import { strings } from './strings.ts';
@@ -19,7 +19,7 @@ export function useFolderCommand() {
       await enqueue(method, request);
       folderList.refresh(); // The refetch after FoldersChanged is throttled.
     } catch (e) {
-      error.value = (e as ApiError).message;
+      error.value = (e as KithError).message;
     }
     busy.value = false;
     return !error.value;

@@ -1,7 +1,7 @@
 // The sheet that creates or edits a folder.
 
 import { useSignal } from '@preact/signals';
-import type { ChatFolder, FolderRules } from '../api/types.gen.ts';
+import type { ChatFolder, FolderRules } from '@kith/sdk/types';
 import { titleOf } from '../dialogs/list.tsx';
 import { isSecret } from '../encryption/state.ts';
 import { t } from '../i18n/all.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { FolderRules } from '../api/types.gen.ts';
+import type { FolderRules } from '@kith/sdk/types';
 import type { Dialog } from '../store/dialog.ts';
 import { matches } from './rules.ts';
 

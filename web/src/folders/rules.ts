@@ -1,6 +1,6 @@
 // Pure functions for chat folders. See FolderRules in folders.proto for the rules.
 
-import type { FolderRules } from '../api/types.gen.ts';
+import type { FolderRules } from '@kith/sdk/types';
 import {
   folderOf,
   hasPosts,

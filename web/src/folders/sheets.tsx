@@ -1,6 +1,6 @@
 // The sheets that list the user's folders: one to manage them, and one to add a chat to them.
 
-import type { ChatFolder } from '../api/types.gen.ts';
+import type { ChatFolder } from '@kith/sdk/types';
 import { t } from '../i18n/all.ts';
 import type { Dialog } from '../store/dialog.ts';
 import { Icon } from '../ui/icons.tsx';

@@ -1,6 +1,6 @@
 // The user's chat folders. Only this file and rules.ts are in the initial bundle.
 
-import type { ChatFolder, ListFoldersResponse } from '../api/types.gen.ts';
+import type { ChatFolder, ListFoldersResponse } from '@kith/sdk/types';
 import { compareDialogs, type Dialog } from '../store/dialog.ts';
 import { userResource } from '../store/resource.ts';
 import { archived, chats, person } from '../store/state.ts';

@@ -1,6 +1,6 @@
 // Renders a run of group changes between two messages.
 
-import type { GroupActivity } from '../api/types.gen.ts';
+import type { GroupActivity } from '@kith/sdk/types';
 import { me, nameOf, person } from '../store/state.ts';
 import { formatDateTime, formatList } from '../i18n/index.ts';
 import { mergeActivity, type ActivityLine } from './activity-runs.ts';

@@ -1,6 +1,6 @@
 // Pure functions that shorten a run of group changes.
 
-import type { GroupActivity } from '../api/types.gen.ts';
+import type { GroupActivity } from '@kith/sdk/types';
 
 /** ActivityLine is one line of text. `users` lists who joined, left, or was added or removed. */
 export type ActivityLine = GroupActivity & { users: string[] };

@@ -4,7 +4,7 @@ import { useSignal } from '@preact/signals';
 import { useEffect, useMemo } from 'preact/hooks';
 import { call, connected } from '../api/socket.ts';
 import { throttled } from '../api/throttle.ts';
-import type { GroupActivity } from '../api/types.gen.ts';
+import type { GroupActivity } from '@kith/sdk/types';
 import type { Dialog } from '../store/dialog.ts';
 import { perConversation } from '../store/per-conversation.ts';
 import { onEvent } from '../store/sync.ts';

@@ -2,7 +2,7 @@
 
 import { useSignal } from '@preact/signals';
 import { call } from '../api/socket.ts';
-import type { AdminLogEntry, Content } from '../api/types.gen.ts';
+import type { AdminLogEntry, Content } from '@kith/sdk/types';
 import { PersonAvatar } from '../ui/avatar.tsx';
 import { Select, Rows } from '../ui/rows.tsx';
 import { Skeleton } from '../ui/skeleton.tsx';

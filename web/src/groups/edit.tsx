@@ -1,7 +1,7 @@
 // The sheet for editing the name, photo and description of a group or channel.
 
 import { useSignal } from '@preact/signals';
-import type { GetGroupResponse } from '../api/types.gen.ts';
+import type { GetGroupResponse } from '@kith/sdk/types';
 import { closeSheet, Sheet } from '../ui/sheet.tsx';
 import { enqueue } from '../store/outbox.ts';
 import { t } from '../i18n/all.ts';

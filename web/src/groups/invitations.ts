@@ -1,6 +1,6 @@
 // The user's pending invitations to groups and channels.
 
-import type { GetGroupResponse, Invitation } from '../api/types.gen.ts';
+import type { GetGroupResponse, Invitation } from '@kith/sdk/types';
 import { userResource, type Action } from '../store/resource.ts';
 
 export interface GroupInvitation extends Invitation {

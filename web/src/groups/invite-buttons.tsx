@@ -1,7 +1,7 @@
 // The "Add members" and "Copy invite link" buttons of an empty chat and of the details screen.
 
 import { useSignal } from '@preact/signals';
-import { call, connected, type ApiError } from '../api/socket.ts';
+import { call, connected, type KithError } from '../api/socket.ts';
 import { may } from '../messages/actions.tsx';
 import type { Dialog } from '../store/dialog.ts';
 import { enqueue, lastError } from '../store/outbox.ts';
@@ -40,7 +40,7 @@ export function InviteButtons({ dialog: d }: { dialog: Dialog }) {
   const run = (action: () => Promise<void>) => async () => {
     if (busy.value) return;
     busy.value = true;
-    await action().catch((error: ApiError) => {
+    await action().catch((error: KithError) => {
       lastError.value = error.message;
     });
     busy.value = false;

@@ -2,7 +2,7 @@
 
 import { useSignal } from '@preact/signals';
 import { call } from '../api/socket.ts';
-import type { GetGroupResponse, InviteLinkItem } from '../api/types.gen.ts';
+import type { GetGroupResponse, InviteLinkItem } from '@kith/sdk/types';
 import { Icon } from '../ui/icons.tsx';
 import { Select, Switch } from '../ui/rows.tsx';
 import { closeSheet, confirm, openSheet, Sheet } from '../ui/sheet.tsx';

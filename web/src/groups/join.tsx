@@ -3,8 +3,8 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { call, connected, type ApiError } from '../api/socket.ts';
-import type { GetGroupResponse } from '../api/types.gen.ts';
+import { call, connected, type KithError } from '../api/socket.ts';
+import type { GetGroupResponse } from '@kith/sdk/types';
 import { captionOf } from '../files/content.ts';
 import { report } from '../cases/open.ts';
 import { Icon } from '../ui/icons.tsx';
@@ -32,8 +32,8 @@ export function JoinScreen({ conversation: conversation_id, link }: { conversati
       (r) => {
         group.value = r;
       },
-      (no: ApiError) => {
-        if (no.passing) return;
+      (no: KithError) => {
+        if (no.retryable) return;
         group.value = undefined;
         refused.value = no.code;
         back.value = Date.parse(no.params?.until ?? '') || 0;
@@ -57,7 +57,7 @@ export function JoinScreen({ conversation: conversation_id, link }: { conversati
       if (location.hash === toChat(conversation_id)) location.replace(toChat(conversation_id, 'room'));
     };
     if (refused.value === 'not_found')
-      call('Rooms.Get', { conversation_id }).then(toRoom, (no: ApiError) => {
+      call('Rooms.Get', { conversation_id }).then(toRoom, (no: KithError) => {
         if (no.code === 'denied') toRoom();
       });
   }, [refused.value]);
@@ -110,7 +110,7 @@ export function JoinScreen({ conversation: conversation_id, link }: { conversati
       </p>
     ));
   const unsent = pendingMessages(conversation_id)
-    .filter((s) => s.refused)
+    .filter((s) => s.error)
     .map((s) => <UnsentMessage key={s.id} sending={s} />);
   if (joinable && group.value!.username)
     return (

@@ -4,7 +4,7 @@ import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { call, connected } from '../api/socket.ts';
 import { throttled } from '../api/throttle.ts';
-import type { Event, GetGroupResponse, GroupMember, Role } from '../api/types.gen.ts';
+import type { Event, GetGroupResponse, GroupMember, Role } from '@kith/sdk/types';
 import { assistants } from '../assistant/catalog.ts';
 import { rovingTabIndex } from '../ui/keyboard.ts';
 import { PersonAvatar } from '../ui/avatar.tsx';

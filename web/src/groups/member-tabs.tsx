@@ -2,7 +2,7 @@
 // tabs appear.
 
 import { useSignal, type Signal } from '@preact/signals';
-import type { GetGroupResponse } from '../api/types.gen.ts';
+import type { GetGroupResponse } from '@kith/sdk/types';
 import { Lazy } from '../ui/lazy.tsx';
 import { isAdmin } from '../messages/actions.tsx';
 import type { Dialog } from '../store/dialog.ts';

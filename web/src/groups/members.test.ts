@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Event } from '../api/types.gen.ts';
+import type { Event } from '@kith/sdk/types';
 import { applyEvent, mergeMembers, sortByRank } from './members.ts';
 
 const people = [

@@ -1,6 +1,6 @@
 // Pure functions that update a partially loaded member list.
 
-import type { Event, GroupMember } from '../api/types.gen.ts';
+import type { Event, GroupMember } from '@kith/sdk/types';
 import { rank } from '../store/dialog.ts';
 
 export const rankOf = (m: GroupMember) => rank[m.role ?? 'MEMBER'];

@@ -3,7 +3,7 @@
 
 import { useSignal, type Signal } from '@preact/signals';
 import { call } from '../api/socket.ts';
-import type { CustomRole, GetGroupResponse, GroupMember } from '../api/types.gen.ts';
+import type { CustomRole, GetGroupResponse, GroupMember } from '@kith/sdk/types';
 import { Select, Switch } from '../ui/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
 import { enqueue, lastError } from '../store/outbox.ts';

@@ -1,6 +1,6 @@
 // Per-chat privacy settings.
 
-import type { DialogInfo } from '../api/types.gen.ts';
+import type { DialogInfo } from '@kith/sdk/types';
 import { Switch } from '../ui/rows.tsx';
 import { hasPosts, isBot, moderates, type Dialog } from '../store/dialog.ts';
 import { enqueue } from '../store/outbox.ts';

@@ -1,7 +1,7 @@
 // The "New chat" flow. The user selects people, then opens a direct chat or creates a group or channel.
 
 import { useSignal, type Signal } from '@preact/signals';
-import { call, connected, type ApiError } from '../api/socket.ts';
+import { call, connected, type KithError } from '../api/socket.ts';
 import { isSpambot, SpambotRow } from '../sanctions/spambot.tsx';
 import { openDirect, openSoon } from '../dialogs/direct.ts';
 import { deviceState } from '../encryption/state.ts';
@@ -124,7 +124,7 @@ function Name({ chosen, back }: { chosen: readonly string[]; back: () => void })
       navigate(toChat(conversation_id));
       if (chosen.length) showInviteResult(conversation_id, await invite(conversation_id, chosen), joinable);
     } catch (no) {
-      refused.value = (no as ApiError).message;
+      refused.value = (no as KithError).message;
       busy.value = false;
     }
   };

@@ -19,7 +19,8 @@ interface PickerProps {
   hint: string;
   done: () => void;
   without?: readonly string[];
-  one?: boolean;
+  among?: readonly string[];
+  max?: number;
   otherRows?: ComponentChildren[]; // Listed after the users.
   children?: ComponentChildren;
 }
@@ -30,12 +31,13 @@ interface PickerOptions {
   done: (ids: readonly string[]) => void;
   without?: readonly string[];
   back?: ComponentType; // The sheet that the Back button opens.
-  one?: boolean; // Limits the selection to one user.
+  among?: readonly string[]; // The only users to offer. By default, anyone can be found.
+  max?: number; // Limits the selection. A further choice replaces the oldest one.
 }
 
 /** peoplePickerSheet returns a sheet that passes the selected user IDs to `done`. */
 export const peoplePickerSheet =
-  ({ title, action, done, without, back, one }: PickerOptions) =>
+  ({ title, action, done, back, ...limits }: PickerOptions) =>
   () => {
     const chosen = useSignal<readonly string[]>([]);
     const sought = useSignal('');
@@ -44,7 +46,7 @@ export const peoplePickerSheet =
     };
     return (
       <Sheet title={title}>
-        <PeoplePicker chosen={chosen} sought={sought} hint={t.nameOrUsername} done={end} without={without} one={one} />
+        <PeoplePicker chosen={chosen} sought={sought} hint={t.nameOrUsername} done={end} {...limits} />
         <footer class="ends">
           {back && (
             <button class="button" onClick={() => openSheet(back)}>
@@ -60,18 +62,17 @@ export const peoplePickerSheet =
   };
 
 /** PeoplePicker is a searchable user list. If `children` is set, it replaces the list. */
-export function PeoplePicker({ chosen, sought, hint, done, without = [], one, otherRows, children }: PickerProps) {
+export function PeoplePicker(props: PickerProps) {
+  const { chosen, sought, hint, done, without = [], among, max = Infinity, otherRows, children } = props;
   useEffect(() => void loadAcquaintances(), []);
-  const found = useFound(sought.value);
+  const found = useFound(among ? '' : sought.value);
   const words = wordsOf(sought.value);
   const matches = (p: Person) => hasAll(`${nameOf(p)} ${p.username ?? ''}`, words);
   const requesters = words.length ? requests.value.flatMap((d) => d.peer ?? []) : [];
-  const known = [...acquaintances.value, ...requesters].filter((id) => matches(person(id)));
+  const known = (among ?? [...acquaintances.value, ...requesters]).filter((id) => matches(person(id)));
   const shown = [...new Set([...known, ...found])].filter((id) => id !== me.value && !without.includes(id));
   const toggle = (id: string) => {
-    chosen.value = chosen.value.includes(id)
-      ? chosen.value.filter((c) => c !== id)
-      : [...(one ? [] : chosen.value), id];
+    chosen.value = chosen.value.includes(id) ? chosen.value.filter((c) => c !== id) : [...chosen.value, id].slice(-max);
   };
   const keys = (e: KeyboardEvent) => {
     focusList(e);

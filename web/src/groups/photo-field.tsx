@@ -2,7 +2,7 @@
 
 import { useSignal } from '@preact/signals';
 import { useLayoutEffect } from 'preact/hooks';
-import type { GetGroupResponse } from '../api/types.gen.ts';
+import type { GetGroupResponse } from '@kith/sdk/types';
 import { useObjectUrl } from '../files/common.tsx';
 import { CropForm, decodeImage } from '../files/crop.tsx';
 import { openFilePicker } from '../files/picker.ts';

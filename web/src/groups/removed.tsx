@@ -1,7 +1,7 @@
 // Lists banned users and lets moderators unban them.
 
 import { call } from '../api/socket.ts';
-import type { BannedUser } from '../api/types.gen.ts';
+import type { BannedUser } from '@kith/sdk/types';
 import { PersonAvatar } from '../ui/avatar.tsx';
 import { Skeleton } from '../ui/skeleton.tsx';
 import { enqueue } from '../store/outbox.ts';

@@ -3,7 +3,7 @@
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { call, connected } from '../api/socket.ts';
-import type { GetGroupResponse, JoinRequestItem } from '../api/types.gen.ts';
+import type { GetGroupResponse, JoinRequestItem } from '@kith/sdk/types';
 import { PersonAvatar } from '../ui/avatar.tsx';
 import { Skeleton } from '../ui/skeleton.tsx';
 import { recordRequesters, recordAccepted } from '../people/requesters.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { GetGroupResponse, Permissions } from '../api/types.gen.ts';
+import type { GetGroupResponse, Permissions } from '@kith/sdk/types';
 import { difference, outranks } from './rights.ts';
 
 const muted: Permissions = {

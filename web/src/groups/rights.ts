@@ -1,6 +1,6 @@
 // Pure functions that mirror the server's permission rules for display in the UI.
 
-import type { CustomRole, GetGroupResponse, GroupMember, Permissions } from '../api/types.gen.ts';
+import type { CustomRole, GetGroupResponse, GroupMember, Permissions } from '@kith/sdk/types';
 import { rank } from '../store/dialog.ts';
 
 export const contentRights = [

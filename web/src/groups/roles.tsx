@@ -1,7 +1,7 @@
 // The list and editor for custom roles.
 
 import { useSignal } from '@preact/signals';
-import type { CustomRole, GetGroupResponse } from '../api/types.gen.ts';
+import type { CustomRole, GetGroupResponse } from '@kith/sdk/types';
 import { Icon } from '../ui/icons.tsx';
 import { Select, RowLabel } from '../ui/rows.tsx';
 import { closeSheet, confirm, openSheet, Sheet } from '../ui/sheet.tsx';

@@ -1,7 +1,7 @@
 // Admin settings for member permissions and join rules.
 
 import type { Signal } from '@preact/signals';
-import type { GetGroupResponse, Role } from '../api/types.gen.ts';
+import type { GetGroupResponse, Role } from '@kith/sdk/types';
 import { Select, Rows, Switch } from '../ui/rows.tsx';
 import { Lazy } from '../ui/lazy.tsx';
 import type { Dialog } from '../store/dialog.ts';

@@ -144,6 +144,7 @@ export const en = {
   deleted: 'Deleted message',
   willBeDeleted: 'Will be deleted when you’re online',
   cannotSee: 'Message unavailable',
+  customMessage: 'Custom message',
   newer: 'Unsupported message',
   formatting: 'Formatting',
   formats: {
@@ -228,6 +229,9 @@ export const en = {
   removePreview: 'Remove preview',
   location: 'Location',
   invoice: 'Invoice',
+  voiceCall: 'Voice call',
+  videoCall: 'Video call',
+  missedCall: 'Missed call',
   paymentReceipt: 'Receipt',
   liveLocation: 'Live location',
   contact: 'Contact',

@@ -142,6 +142,7 @@ export const ru: Text = {
   deleted: 'Сообщение удалено',
   willBeDeleted: 'Будет удалено, когда появится сеть',
   cannotSee: 'Сообщение недоступно',
+  customMessage: 'Сообщение приложения',
   newer: 'Сообщение не поддерживается',
   formatting: 'Форматирование',
   formats: {
@@ -212,6 +213,9 @@ export const ru: Text = {
   removePreview: 'Убрать предпросмотр',
   location: 'Геопозиция',
   invoice: 'Счёт',
+  voiceCall: 'Аудиозвонок',
+  videoCall: 'Видеозвонок',
+  missedCall: 'Пропущенный звонок',
   paymentReceipt: 'Чек',
   liveLocation: 'Трансляция геопозиции',
   contact: 'Контакт',

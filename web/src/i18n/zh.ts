@@ -135,6 +135,7 @@ export const zh: Text = {
   deleted: '消息已删除',
   willBeDeleted: '联网后将删除',
   cannotSee: '无法查看此消息',
+  customMessage: '自定义消息',
   newer: '不支持的消息',
   formatting: '格式',
   formats: {
@@ -205,6 +206,9 @@ export const zh: Text = {
   removePreview: '移除预览',
   location: '位置',
   invoice: '账单',
+  voiceCall: '语音通话',
+  videoCall: '视频通话',
+  missedCall: '未接来电',
   paymentReceipt: '收据',
   liveLocation: '实时位置',
   contact: '名片',

@@ -1,7 +1,7 @@
 // Finds the importable data in an export. The schemas list the only fields that are passed on to the server.
 
 import * as v from 'valibot';
-import type { Audience, Post, PrivacyAction } from '../api/types.gen.ts';
+import type { Audience, Post, PrivacyAction } from '@kith/sdk/types';
 import { ArchiveError, openArchive, parse, type Archive } from './archive.ts';
 
 /** All posts stay in memory during an import. */
@@ -23,6 +23,8 @@ const actionNumbers = {
   SEE_NEARBY: 12,
   SEE_LIVE: 13,
   SHOW_TO_ASSISTANT: 14,
+  CALL: 15,
+  CALL_DIRECTLY: 16,
 } satisfies Record<Action, number>;
 type Action = Exclude<PrivacyAction, 'PRIVACY_ACTION_UNSPECIFIED'>;
 

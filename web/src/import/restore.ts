@@ -2,7 +2,7 @@
 // archive can do no more than the user can.
 
 import { randomId } from '../api/session.ts';
-import { ApiError, call, type Method, type Request } from '../api/socket.ts';
+import { KithError, call, type Method, type Request } from '../api/socket.ts';
 import { retryDelay } from '../files/fetch.ts';
 import { transfer } from '../files/upload.ts';
 import { me } from '../store/state.ts';
@@ -52,7 +52,7 @@ export class Importer {
         try {
           yield { part, outcome: (await task()) === 'existing' ? 'existing' : 'imported' };
         } catch (error) {
-          if (!(error instanceof ApiError) || error.passing) throw error;
+          if (!(error instanceof KithError) || error.retryable) throw error;
           yield { part, outcome: 'failed', error: error.message };
         }
       }
@@ -112,7 +112,7 @@ export class Importer {
     try {
       return (await this.#retry(() => call('Posts.Get', { conversation_id, seq }))).post?.at === at;
     } catch (error) {
-      if ((error as ApiError).code === 'not_found') return false;
+      if ((error as KithError).code === 'not_found') return false;
       throw error;
     }
   }
@@ -137,7 +137,7 @@ export class Importer {
       try {
         return await attempt();
       } catch (error) {
-        if (!(error as ApiError).passing || failures + 1 === maxAttempts) throw error;
+        if (!(error as KithError).retryable || failures + 1 === maxAttempts) throw error;
         await new Promise((resolve) => setTimeout(resolve, retryDelay(failures)));
       }
     }

@@ -3,12 +3,12 @@
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import { httpCall } from '../api/http.ts';
-import type { BotInfo, InlineQueryResponse, InlineResult } from '../api/types.gen.ts';
+import type { BotInfo, InlineQueryResponse, InlineResult } from '@kith/sdk/types';
 import { takeReply } from '../files/send.ts';
 import { t } from '../i18n/index.ts';
 import { draftIn, saveDraft, setDraft } from '../messages/drafts.ts';
 import { navigate, toChat } from '../route.ts';
-import { lastSeq } from '../store/log.ts';
+import { lastSeq } from '@kith/sdk/log';
 import { enqueue, lastError } from '../store/outbox.ts';
 import { log } from '../store/state.ts';
 import { rovingTabIndex } from '../ui/keyboard.ts';
@@ -123,7 +123,7 @@ async function send(conversation_id: number, { token }: InlineResult) {
   void enqueue(
     'Messages.Send',
     { conversation_id, ...message, reply: takeReply(conversation_id) },
-    { since: lastSeq(log(conversation_id).value) ?? 0 },
+    { afterSeq: lastSeq(log(conversation_id).value) ?? 0 },
   );
   if (draftIn(conversation_id).text !== text) return;
   setDraft(conversation_id, { text: '', entities: [] });

@@ -3,7 +3,7 @@
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { call, connected } from '../api/socket.ts';
-import type { ListInlineBotsResponse } from '../api/types.gen.ts';
+import type { ListInlineBotsResponse } from '@kith/sdk/types';
 import { setDraft } from '../messages/drafts.ts';
 import { enqueue } from '../store/outbox.ts';
 

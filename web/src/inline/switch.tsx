@@ -1,6 +1,6 @@
 // Buttons that start an inline query.
 
-import type { KeyboardButton } from '../api/types.gen.ts';
+import type { KeyboardButton } from '@kith/sdk/types';
 import { titleOf } from '../dialogs/list.tsx';
 import { may } from '../messages/actions.tsx';
 import { navigate, toChat } from '../route.ts';

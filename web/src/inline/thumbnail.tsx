@@ -3,7 +3,7 @@
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import { httpCall } from '../api/http.ts';
-import type { InlineResult } from '../api/types.gen.ts';
+import type { InlineResult } from '@kith/sdk/types';
 
 /** Each queue runs one request at a time, which leaves connections free for the next query. */
 const queues = [Promise.resolve(), Promise.resolve(), Promise.resolve()];

@@ -1,6 +1,6 @@
 // The server's consent purposes, and whether the user has consented to each.
 
-import type { ConsentItem } from '../api/types.gen.ts';
+import type { ConsentItem } from '@kith/sdk/types';
 import { userResource, type Action } from '../store/resource.ts';
 
 /** applyAction optimistically applies a pending action to the consents. */

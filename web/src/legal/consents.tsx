@@ -3,7 +3,7 @@
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { call, connected } from '../api/socket.ts';
-import type { ConsentEntry, ConsentItem } from '../api/types.gen.ts';
+import type { ConsentEntry, ConsentItem } from '@kith/sdk/types';
 import { Icon } from '../ui/icons.tsx';
 import { RowLabel, Rows, Switch } from '../ui/rows.tsx';
 import { openSheet, Sheet } from '../ui/sheet.tsx';

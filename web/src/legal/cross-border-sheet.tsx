@@ -4,7 +4,7 @@ import { useEffect, useState } from 'preact/hooks';
 import { httpCall } from '../api/http.ts';
 import { randomId } from '../api/session.ts';
 import { call } from '../api/socket.ts';
-import type { ListProcessorsResponse, Processor } from '../api/types.gen.ts';
+import type { ListProcessorsResponse, Processor } from '@kith/sdk/types';
 import { language, t } from '../i18n/all.ts';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
 import { consents } from './consent-state.ts';

@@ -1,6 +1,6 @@
 // The check that precedes a consent whose feature may use a service outside the server's region.
 
-import type { ConsentItem } from '../api/types.gen.ts';
+import type { ConsentItem } from '@kith/sdk/types';
 import { consents } from './consent-state.ts';
 
 export const crossBorderPurpose = 'cross_border';

@@ -2,10 +2,10 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import type { GetExportResponse, ExportTimes } from '../api/types.gen.ts';
+import type { GetExportResponse, ExportTimes } from '@kith/sdk/types';
 import { httpCall } from '../api/http.ts';
 import { connected } from '../api/socket.ts';
-import { randomId } from '../api/session.ts';
+import { inPortal, randomId } from '../api/session.ts';
 import { openFilePicker } from '../files/picker.ts';
 import { Icon } from '../ui/icons.tsx';
 import { closeSheet, confirm, openSheet, Sheet } from '../ui/sheet.tsx';
@@ -67,7 +67,7 @@ export const DataExport = () => (
   <Card
     now={exportState.value}
     online={connected.value}
-    canImport
+    canImport={!inPortal}
     refresh={exportState.refresh}
     does={(method) => void exportState.does(method, {}).then(exportState.refresh, () => {})}
     fails={(why) => {

@@ -3,9 +3,9 @@
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { dropCookie, httpCall } from '../api/http.ts';
-import { call, disconnect, connected, type ApiError } from '../api/socket.ts';
-import { clearSession } from '../api/session.ts';
-import type { DeletionPolicyResponse } from '../api/types.gen.ts';
+import { call, disconnect, connected, type KithError } from '../api/socket.ts';
+import { clearSession, inPortal } from '../api/session.ts';
+import type { DeletionPolicyResponse } from '@kith/sdk/types';
 import { Icon } from '../ui/icons.tsx';
 import { closeSheet, Sheet } from '../ui/sheet.tsx';
 import { deletedRoute } from '../profiles/close-codes.ts';
@@ -42,18 +42,21 @@ export function DeleteAccount() {
       (m) => {
         means.value = m;
       },
-      (no: ApiError) => {
+      (no: KithError) => {
         refused.value = no.message || t.notLoadedWhy;
       },
     );
   }, []);
   const { messages, seconds = 0 } = means.value ?? {};
+  const deleted = inPortal ? strings.developerData : [...strings.goes, ...(messages ? [strings.messagesGo] : [])];
+  // The first item of `stays` is about chats, which developers do not have.
+  const kept = inPortal ? strings.stays.slice(1) : [...(messages ? [] : [strings.messagesStay]), ...strings.stays];
   const go = (e: Event) => {
     e.preventDefault();
     busy.value = true;
     ask()('Accounts.Delete', { request_id: `delete ${Date.now()}`, user_id: typed.value.trim() })
       .then(({ erased_at }) => (erased_at ? closeSheet() : leave())) // With a grace period, RequiredSteps takes over.
-      .catch((no: ApiError) => {
+      .catch((no: KithError) => {
         refused.value = no.message || t.notLoadedWhy;
         busy.value = false;
       });
@@ -62,13 +65,13 @@ export function DeleteAccount() {
     <Sheet title={strings.deleteAccount}>
       <form class="form" onSubmit={go}>
         <ul class="hidden small">
-          {[...strings.goes, ...(messages ? [strings.messagesGo] : [])].map((what) => (
+          {deleted.map((what) => (
             <li key={what}>
               <Icon name="bin" small />
               {what}
             </li>
           ))}
-          {[...(messages ? [] : [strings.messagesStay]), ...strings.stays].map((what) => (
+          {kept.map((what) => (
             <li key={what} class="soft">
               <Icon name="check" small />
               {what}

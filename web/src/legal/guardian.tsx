@@ -3,8 +3,8 @@
 
 import { signal, useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { call, connected, type ApiError } from '../api/socket.ts';
-import type { GuardianItem, InviteGuardianResponse } from '../api/types.gen.ts';
+import { call, connected, type KithError } from '../api/socket.ts';
+import type { GuardianItem, InviteGuardianResponse } from '@kith/sdk/types';
 import { PersonAvatar } from '../ui/avatar.tsx';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
 import { enqueue, lastError } from '../store/outbox.ts';
@@ -112,7 +112,7 @@ export function Wards() {
       code.value = whose.value = '';
       purposes.value = [];
     } catch (no) {
-      refused.value = (no as ApiError).message;
+      refused.value = (no as KithError).message;
       lastError.value = ''; // The form shows the error instead.
     }
   };

@@ -4,9 +4,9 @@
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { httpCall } from '../api/http.ts';
-import type { ApiError } from '../api/socket.ts';
+import type { KithError } from '../api/socket.ts';
 import { randomId } from '../api/session.ts';
-import type { GetTermsResponse } from '../api/types.gen.ts';
+import type { GetTermsResponse } from '@kith/sdk/types';
 import { signOut } from '../profiles/storage.tsx';
 import { language, formatDateTime, t } from '../i18n/all.ts';
 import { Lazy } from '../ui/lazy.tsx';
@@ -62,7 +62,7 @@ export function RequiredSteps() {
         if (step) now.value = step;
         else location.reload();
       })
-      .catch((no: ApiError) => {
+      .catch((no: KithError) => {
         refused.value = no.message || t.notLoadedWhy;
       });
   };

@@ -3,8 +3,8 @@
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { call, connected } from '../api/socket.ts';
-import { session } from '../api/session.ts';
-import type { GetTermsResponse } from '../api/types.gen.ts';
+import { inPortal, session } from '../api/session.ts';
+import type { GetTermsResponse } from '@kith/sdk/types';
 import { formatShortTime, language } from '../i18n/all.ts';
 import { Consents } from './consents.tsx';
 import { DataExport } from './data-export.tsx';
@@ -29,7 +29,7 @@ export function Terms() {
     <>
       <DataExport />
       <InactivitySetting />
-      <Consents />
+      {!inPortal && <Consents />}
       {now?.version ? (
         <>
           <Markdown text={now.text ?? ''} />

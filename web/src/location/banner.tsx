@@ -2,7 +2,7 @@
 // share a live location.
 
 import { signal } from '@preact/signals';
-import type { OwnLiveResponseItem as Item } from '../api/types.gen.ts';
+import type { OwnLiveResponseItem as Item } from '@kith/sdk/types';
 import { titleOf } from '../dialogs/list.tsx';
 import { formatDistance } from '../map/distance.ts';
 import { Icon } from '../ui/icons.tsx';

@@ -1,6 +1,6 @@
 // Renders location and live location messages, and the sheet that lists all live locations in a chat.
 
-import type { Content, LivePoint } from '../api/types.gen.ts';
+import type { Content, LivePoint } from '@kith/sdk/types';
 import { connected } from '../api/socket.ts';
 import { PersonAvatar } from '../ui/avatar.tsx';
 import { distanceMetres } from '../ui/geo.ts';

@@ -1,6 +1,6 @@
 // Throttling and formatting of location updates.
 
-import type { LivePoint } from '../api/types.gen.ts';
+import type { LivePoint } from '@kith/sdk/types';
 import { distanceMetres } from '../ui/geo.ts';
 
 /** SentPoint is a location update and the time it was sent, in Unix milliseconds. */

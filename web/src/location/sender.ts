@@ -3,7 +3,7 @@
 
 import { computed, signal } from '@preact/signals';
 import { call, connected } from '../api/socket.ts';
-import type { LivePoint, OwnLiveResponseItem as Item } from '../api/types.gen.ts';
+import type { LivePoint, OwnLiveResponseItem as Item } from '@kith/sdk/types';
 import { outbox, pending, enqueue, isProtective } from '../store/outbox.ts';
 import { ownShares } from './state.ts';
 import { isDue, sendPolicy, type SentPoint } from './points.ts';

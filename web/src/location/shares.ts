@@ -3,9 +3,9 @@
 
 import { signal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { call, connected, type ApiError } from '../api/socket.ts';
+import { call, connected, type KithError } from '../api/socket.ts';
 import { throttled } from '../api/throttle.ts';
-import type { LiveItem, LivePoint } from '../api/types.gen.ts';
+import type { LiveItem, LivePoint } from '@kith/sdk/types';
 import { perConversation } from '../store/per-conversation.ts';
 import { onEvent } from '../store/sync.ts';
 import { serverNow } from '../store/time.ts';
@@ -37,7 +37,7 @@ const heard = { count: 0, last: new Map<string, number>() };
 
 async function ask(conversation: number, through: number) {
   const before = heard.count;
-  const { live = [] } = await call('Live.List', { conversation_id: conversation }).catch((no: ApiError) => {
+  const { live = [] } = await call('Live.List', { conversation_id: conversation }).catch((no: KithError) => {
     if (no.code !== 'not_found' && no.code !== 'denied') throw no;
     return { live: [] }; // The user is no longer in the chat.
   });

@@ -3,13 +3,13 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
-import { call, connected, ApiError } from '../api/socket.ts';
+import { call, connected, KithError } from '../api/socket.ts';
 import { isEncrypted } from '../store/encrypted.ts';
 import { Icon } from '../ui/icons.tsx';
 import { Select, RowLabel, Rows } from '../ui/rows.tsx';
 import { closeSheet, Sheet } from '../ui/sheet.tsx';
 import type { Dialog } from '../store/dialog.ts';
-import { lastSeq } from '../store/log.ts';
+import { lastSeq } from '@kith/sdk/log';
 import { enqueue } from '../store/outbox.ts';
 import { log } from '../store/state.ts';
 import { formatDuration, t } from '../i18n/all.ts';
@@ -38,8 +38,8 @@ export function ShareLocation({ dialog: d }: { dialog: Dialog }) {
   const attempt = (work: () => Promise<unknown>) => async () => {
     if (busy.value) return;
     [busy.value, trouble.value] = [true, ''];
-    await work().catch((no: Failure | ApiError) => {
-      trouble.value = no instanceof ApiError ? no.message : failureMessage(no);
+    await work().catch((no: Failure | KithError) => {
+      trouble.value = no instanceof KithError ? no.message : failureMessage(no);
     });
     busy.value = false;
   };
@@ -49,13 +49,13 @@ export function ShareLocation({ dialog: d }: { dialog: Dialog }) {
     void enqueue(
       'Messages.Send',
       { conversation_id, content: { location: { latitude, longitude, accuracy_m } } },
-      { since: lastSeq(log(conversation_id).value) ?? 0 },
+      { afterSeq: lastSeq(log(conversation_id).value) ?? 0 },
     );
     closeSheet();
   });
   // Bypass the outbox: a queued request could start sharing at a time the user doesn't expect.
   const share = attempt(async () => {
-    if (!connected.value) throw new ApiError('lost', strings.offline);
+    if (!connected.value) throw new KithError('offline', strings.offline);
     if (asking.value) await call('Consents.Give', { purpose, version });
     else if (!(await call('Consents.List', {})).consents?.some((c) => c.purpose === purpose && c.given))
       return void (asking.value = true);

@@ -1,7 +1,7 @@
 // The user's own active live locations. This is the only file in this directory that is in the initial
 // bundle.
 
-import type { OwnLiveResponse } from '../api/types.gen.ts';
+import type { OwnLiveResponse } from '@kith/sdk/types';
 import { userResource } from '../store/resource.ts';
 
 /** purpose identifies the consent to share live locations. */

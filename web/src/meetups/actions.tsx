@@ -1,7 +1,7 @@
 // A meetup's "Add to calendar" menu, and the "Manage" menu for organizers and moderators.
 
-import { call, type ApiError } from '../api/socket.ts';
-import type { MeetupItem } from '../api/types.gen.ts';
+import { call, type KithError } from '../api/socket.ts';
+import type { MeetupItem } from '@kith/sdk/types';
 import { openMenu, type menuPosition } from '../ui/menu.tsx';
 import { confirm } from '../ui/sheet.tsx';
 import { enqueue, lastError } from '../store/outbox.ts';
@@ -39,8 +39,8 @@ const download = ({ conversation_id = 0, seq, title }: MeetupItem, date: number)
       Object.assign(document.createElement('a'), { href, download: `${title}.ics` }).click();
       setTimeout(() => URL.revokeObjectURL(href), saved);
     },
-    (no: ApiError) => {
-      lastError.value = no.passing ? t.offline : no.message;
+    (no: KithError) => {
+      lastError.value = no.retryable ? t.offline : no.message;
     },
   );
 

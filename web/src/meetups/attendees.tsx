@@ -3,8 +3,8 @@
 
 import { useSignal } from '@preact/signals';
 import { useRef } from 'preact/hooks';
-import { call, connected, type ApiError } from '../api/socket.ts';
-import type { Attendee, CheckInRequest, MeetupItem } from '../api/types.gen.ts';
+import { call, connected, type KithError } from '../api/socket.ts';
+import type { Attendee, CheckInRequest, MeetupItem } from '@kith/sdk/types';
 import { PersonAvatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { openSheet, Sheet } from '../ui/sheet.tsx';
@@ -69,7 +69,7 @@ function Attendees({ g: first, renew }: MeetupState) {
         outcome.value = said ?? undefined;
         return true;
       },
-      (no: ApiError) => {
+      (no: KithError) => {
         [outcome.value, lastError.value] = [{ says: () => errorMessage(no.message), warn: true }, ''];
         return false;
       },

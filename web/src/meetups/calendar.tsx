@@ -3,7 +3,7 @@
 
 import { useSignal } from '@preact/signals';
 import { useLayoutEffect, useRef } from 'preact/hooks';
-import { call, connected, type ApiError } from '../api/socket.ts';
+import { call, connected, type KithError } from '../api/socket.ts';
 import { Copy } from '../groups/link.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { openSheet, Sheet } from '../ui/sheet.tsx';
@@ -43,7 +43,7 @@ function Subscription({ tribe_id }: { tribe_id: number }) {
           () => {
             said.value = done;
           },
-          (no: ApiError) => {
+          (no: KithError) => {
             [wrong.value, lastError.value] = [errorMessage(no.message), ''];
           },
         );

@@ -3,7 +3,7 @@
 import { useSignal, type Signal } from '@preact/signals';
 import { useEffect, useId, useRef } from 'preact/hooks';
 import { call } from '../api/socket.ts';
-import type { MeetupItem } from '../api/types.gen.ts';
+import type { MeetupItem } from '@kith/sdk/types';
 import { PersonAvatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { Lazy } from '../ui/lazy.tsx';
@@ -57,7 +57,7 @@ export function Meetup({
       const asked = date.current;
       const get = async (n: number) => (await call('Meetups.Get', { conversation_id, seq, date: n })).meetup!;
       // The date in the URL may not exist.
-      const got = await get(asked).catch((no) => (asked && !no.passing ? get(0) : Promise.reject(no)));
+      const got = await get(asked).catch((no) => (asked && !no.retryable ? get(0) : Promise.reject(no)));
       if (date.current === asked) date.current = got.date!;
       return got;
     },

@@ -4,7 +4,7 @@ import { signal, useSignal, type Signal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
 import { useMemo } from 'preact/hooks';
 import { connected } from '../api/socket.ts';
-import type { MeetupItem, Readers } from '../api/types.gen.ts';
+import type { MeetupItem, Readers } from '@kith/sdk/types';
 import { Icon } from '../ui/icons.tsx';
 import { Lazy } from '../ui/lazy.tsx';
 import { Select, RowLabel } from '../ui/rows.tsx';

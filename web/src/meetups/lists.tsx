@@ -3,7 +3,7 @@
 import { useSignal } from '@preact/signals';
 import { Fragment, type ComponentChildren } from 'preact';
 import { call, connected } from '../api/socket.ts';
-import type { MeetupItem } from '../api/types.gen.ts';
+import type { MeetupItem } from '@kith/sdk/types';
 import { Icon } from '../ui/icons.tsx';
 import { toTribe } from '../route.ts';
 import { serverNow } from '../store/time.ts';

@@ -2,7 +2,7 @@
 // meetup is fetched on demand.
 
 import { call } from '../api/socket.ts';
-import type { PostNotice } from '../api/types.gen.ts';
+import type { PostNotice } from '@kith/sdk/types';
 import { Icon } from '../ui/icons.tsx';
 import { toTribe } from '../route.ts';
 import { dialog } from '../store/state.ts';

@@ -1,7 +1,7 @@
 // The list row for one meetup date, and helpers shared with the larger meetup views.
 
 import { signal } from '@preact/signals';
-import type { MeetupItem } from '../api/types.gen.ts';
+import type { MeetupItem } from '@kith/sdk/types';
 import { toDeviceDelay, serverNow } from '../store/time.ts';
 import { cachedFormatter } from '../i18n/all.ts';
 import { toDate } from './upcoming.ts';

@@ -1,8 +1,8 @@
 // The RSVP controls, and the ticket shown to confirmed attendees.
 
 import { signal, useSignal } from '@preact/signals';
-import { call, type ApiError } from '../api/socket.ts';
-import type { AnswerMeetupRequest, AttendanceState, MeetupItem } from '../api/types.gen.ts';
+import { call, type KithError } from '../api/socket.ts';
+import type { AnswerMeetupRequest, AttendanceState, MeetupItem } from '@kith/sdk/types';
 import { Icon } from '../ui/icons.tsx';
 import { confirm } from '../ui/sheet.tsx';
 import { pending, enqueue, lastError } from '../store/outbox.ts';
@@ -165,7 +165,7 @@ async function join(conversation_id: number, renew: () => Promise<void>) {
     scheduleSync();
     await renew();
   } catch (no) {
-    lastError.value = (no as ApiError).passing ? t.offline : (no as ApiError).message;
+    lastError.value = (no as KithError).retryable ? t.offline : (no as KithError).message;
   }
 }
 

@@ -1,7 +1,7 @@
 // Small meetup helpers that other screens can import without loading the meetup UI.
 
 import { call } from '../api/socket.ts';
-import type { MeetupItem } from '../api/types.gen.ts';
+import type { MeetupItem } from '@kith/sdk/types';
 import { toTribe } from '../route.ts';
 import type { SyncEvent } from '../store/sync.ts';
 import { affectsVisibility, useQuery } from '../tribes/queries.ts';

@@ -2,8 +2,8 @@
 
 import { isSaved, moderates, rank, isService, type Dialog } from '../store/dialog.ts';
 import { isEncrypted } from '../store/encrypted.ts';
-import type { Message } from '../store/log.ts';
-import { without } from '../store/log.ts';
+import type { Message } from '@kith/sdk/log';
+import { without } from '@kith/sdk/log';
 import { enqueue } from '../store/outbox.ts';
 import { log, me, nameOf, person } from '../store/state.ts';
 import { openRemind } from '../catchup/entry.ts';

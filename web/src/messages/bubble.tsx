@@ -1,15 +1,17 @@
 // Renders a message bubble.
 
+import { mayBeSent } from '@kith/sdk/core';
 import { connected as online } from '../api/socket.ts';
-import type { LocalMessage } from '../encryption/engine/api.ts';
+import type { LocalMessage } from '@kith/sdk/encryption/engine/api';
 import { loadChatScreens } from '../encryption/entry.tsx';
 import { botUsername, hasPosts, isService, type Dialog } from '../store/dialog.ts';
-import type { Message } from '../store/log.ts';
-import { find } from '../store/log.ts';
+import type { Message } from '@kith/sdk/log';
+import { find } from '@kith/sdk/log';
 import { resend, discard, pending, uploading, type OutboxItem } from '../store/outbox.ts';
 import { dialog, log, me, nameOf, person } from '../store/state.ts';
 import { answersModule } from '../assistant/entry.tsx';
 import { commandSender } from '../bots/entry.ts';
+import { loadChatCalls } from '../calls/entry.ts';
 import { LinkCard } from '../cards/link-card.tsx';
 import { authorOf, Ticks } from '../dialogs/list.tsx';
 import { captionOf, refOf } from '../files/content.ts';
@@ -31,7 +33,7 @@ import { previewText } from './preview.ts';
 import { asMessage, Poll } from './poll.tsx';
 import { isPoll } from './polls.ts';
 import { Reactions } from './reactions.tsx';
-import { maskSpoilers } from './spans.ts';
+import { hostOf, maskSpoilers } from './spans.ts';
 import { MessageText, type TextActions } from './message-text.tsx';
 
 interface BubbleProps {
@@ -126,6 +128,15 @@ export function Bubble({ dialog: d, message, named, read }: BubbleProps) {
             load={() => import('../payments/message.tsx')}
             what="PaymentMessage"
             props={{ dialog: d, message }}
+            quiet
+          />
+        </div>
+      ) : body.content.call ? (
+        <div class="call-frame">
+          <Lazy
+            load={loadChatCalls}
+            what="CallRecordMessage"
+            props={{ dialog: d, record: body.content.call, mine: message.by === me.value }}
             quiet
           />
         </div>
@@ -233,6 +244,9 @@ function Content({ message, imageUrl, onCommand }: { message: Message['body']; i
         </span>
       </>
     );
+  const url = refOf(message.content) ?? '';
+  // Loading a file from another server would reveal the reader's IP address.
+  if (hostOf(url)) return <LinkCard link={{ url, title: previewText(message) }} />;
   return text ? (
     <MessageText said={text} onCommand={onCommand} />
   ) : (
@@ -272,21 +286,21 @@ const excerpt = (text: string, from: number, length: number) =>
 /** UnsentMessage renders a pending or failed message. */
 export function UnsentMessage({ sending }: { sending: OutboxItem<'Messages.Send'> }) {
   const { content, reply } = sending.request;
-  const { refused, held, parts } = sending;
+  const { error, held, parts } = sending;
   const frame = parts && frameOf(content!);
   const text = content?.text?.text ?? captionOf(content);
   const files = () => import('../files/send.ts');
   const choose = (e: Event) =>
     openMenu(e, t.messageMenu, [
-      Boolean(refused) && { icon: 'send', name: t.tryAgain, act: () => resend(sending.id) },
-      Boolean(refused) &&
+      Boolean(error) && { icon: 'send', name: t.tryAgain, act: () => resend(sending.id) },
+      Boolean(error) &&
         (frame?.kind === 'media' || Boolean(content?.file && uploading(sending) && parts![0]!.mode !== 'original')) && {
           icon: 'file',
           name: t.sendOriginal,
           act: async () => (await files()).confirmOriginals(sending),
         },
       Boolean(text) && { icon: 'copy', name: t.copy, act: () => void navigator.clipboard.writeText(text) },
-      Boolean(refused || held || uploading(sending)) && {
+      Boolean(error || held || uploading(sending)) && {
         icon: 'bin',
         name: t.discard,
         bad: true,
@@ -306,12 +320,12 @@ export function UnsentMessage({ sending }: { sending: OutboxItem<'Messages.Send'
         <Content message={{ content }} imageUrl={bundledImageOf({ content })} />
       )}
       <LinkCard link={content?.text?.preview} />
-      {refused && <span class="from refused">{refused}</span>}
+      {error && <span class="from refused">{error.message}</span>}
       <span class="at">
-        {refused ? (
+        {error ? (
           <button class="again" tabIndex={-1} onClick={choose}>
             <Icon name="warn" small />
-            {sending.doubtful ? t.tryAgain : t.notSent}
+            {mayBeSent(sending) ? t.tryAgain : t.notSent}
           </button>
         ) : (
           <>

@@ -3,12 +3,12 @@
 import { batch, useSignal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
-import type { Content } from '../api/types.gen.ts';
+import type { Content } from '@kith/sdk/types';
 import { call } from '../api/socket.ts';
 import { isAssistant, isSaved, type Dialog } from '../store/dialog.ts';
 import { isEncrypted } from '../store/encrypted.ts';
 import { perConversation } from '../store/per-conversation.ts';
-import { applyEvent, find, isMessage, lastSeq, type Message } from '../store/log.ts';
+import { applyEvent, find, isMessage, lastSeq, type Message } from '@kith/sdk/log';
 import { enqueue } from '../store/outbox.ts';
 import { dialog, log, me, nameOf, person } from '../store/state.ts';
 import { onEvent } from '../store/sync.ts';
@@ -386,7 +386,7 @@ function send(conversation: number, written: ComposerState, at?: number, silent?
       const sent = enqueue(
         'Messages.Send',
         { conversation_id: conversation, content: says(part), silent, ...(reply && !i && { reply }) },
-        { since: lastSeq(log(conversation).value) ?? 0 },
+        { afterSeq: lastSeq(log(conversation).value) ?? 0 },
       );
       void preview?.addLater(says(part).text!, sent);
     }

@@ -3,6 +3,7 @@
 import { useEffect } from 'preact/hooks';
 import { connected } from '../api/socket.ts';
 import { loadBotStart } from '../bots/entry.ts';
+import { callsEnabled, loadChatCalls } from '../calls/entry.ts';
 import { loadChatScreens, Lock } from '../encryption/entry.tsx';
 import { chatStates, deviceState, isSecret } from '../encryption/state.ts';
 import { isBot, isService, type Dialog } from '../store/dialog.ts';
@@ -61,6 +62,7 @@ export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number 
             <p class="small soft cut">{about(d)}</p>
           </span>
         </a>
+        {callsEnabled.value && <Lazy load={loadChatCalls} what="CallButtons" props={{ dialog: d }} quiet />}
         <button class="icon" aria-label={t.searchHere} onClick={() => searchIn(conversation)}>
           <Icon name="search" />
         </button>
@@ -68,6 +70,9 @@ export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number 
           <Icon name="more" />
         </button>
       </header>
+      {callsEnabled.value && d.info?.type === 'GROUP' && !d.info.large && (
+        <Lazy load={loadChatCalls} what="JoinCallBar" props={{ dialog: d }} quiet />
+      )}
       {!encrypted && <PinnedBar conversation={conversation} />}
       {d.info?.username && (
         <p class="kept small soft" role="status">

@@ -1,7 +1,7 @@
 // Message drafts, synced across devices through the server. Only unacknowledged changes are held locally,
 // so an idle tab never overwrites a newer draft.
 
-import type { Draft } from '../api/types.gen.ts';
+import type { Draft } from '@kith/sdk/types';
 import { perConversation } from '../store/per-conversation.ts';
 import { pending, enqueue } from '../store/outbox.ts';
 import { updateDialog, dialog } from '../store/state.ts';

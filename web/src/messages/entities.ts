@@ -1,7 +1,7 @@
 // Keeps text entities, such as mentions and formatting, aligned with the text during editing. Offsets are
 // in UTF-16 code units, as on the server.
 
-import type { Text, TextEntity } from '../api/types.gen.ts';
+import type { Text, TextEntity } from '@kith/sdk/types';
 
 export interface RichText {
   text: string;

@@ -4,9 +4,9 @@
 import { useEffect, useLayoutEffect, useMemo, useRef } from 'preact/hooks';
 import { connected } from '../api/socket.ts';
 import { throttled } from '../api/throttle.ts';
-import type { Content } from '../api/types.gen.ts';
+import type { Content } from '@kith/sdk/types';
 import { isBot, type Dialog } from '../store/dialog.ts';
-import { messagesOf, type Log } from '../store/log.ts';
+import { messagesOf, type Log } from '@kith/sdk/log';
 import type { OutboxItem } from '../store/outbox.ts';
 import { pendingMessages } from '../store/pending-messages.ts';
 import { me } from '../store/state.ts';
@@ -124,7 +124,7 @@ function onTheWay(conversation: number, log: Log): OutboxItem<'Messages.Send'>[]
   const what = (content?: Content) => content?.text?.text ?? refOf(content);
   const said = (s: OutboxItem<'Messages.Send'>) =>
     messagesOf(log).some(
-      (m) => m.by === me.value && m.seq > (s.since ?? Infinity) && what(m.body.content) === what(s.request.content),
+      (m) => m.by === me.value && m.seq > (s.afterSeq ?? Infinity) && what(m.body.content) === what(s.request.content),
     );
-  return pendingMessages(conversation).filter((s) => s.refused || !said(s));
+  return pendingMessages(conversation).filter((s) => s.error || !said(s));
 }

@@ -2,11 +2,11 @@
 // would fail.
 
 import { call } from '../api/socket.ts';
-import type { MessageLimitsResponse } from '../api/types.gen.ts';
+import type { MessageLimitsResponse } from '@kith/sdk/types';
 import { isSecret } from '../encryption/state.ts';
 import { isSaved, moderates, type Dialog } from '../store/dialog.ts';
 import { load, save } from '../store/persist.ts';
-import type { Message } from '../store/log.ts';
+import type { Message } from '@kith/sdk/log';
 import { me } from '../store/state.ts';
 import { onEvent } from '../store/sync.ts';
 import { serverNow, setTime } from '../store/time.ts';

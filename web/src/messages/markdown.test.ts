@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { Text } from '../api/types.gen.ts';
+import type { Text } from '@kith/sdk/types';
 import { asText, sameText, emojiQuery, replace, splitIntoMessages, type RichText } from './entities.ts';
 import { toggleFormat, type Format } from './format-commands.ts';
 import { parseMarkdown, previewableLinks, toMarkdown } from './markdown.ts';

@@ -5,7 +5,7 @@
 // "literal" covers characters that must not be read as markers.
 
 import type { StateInline, Token } from 'markdown-it';
-import type { Text, TextEntity } from '../api/types.gen.ts';
+import type { Text, TextEntity } from '@kith/sdk/types';
 import { asText, sameText, trimmed, type RichText } from './entities.ts';
 import { findLinks } from './links.ts';
 import { continuesWord, createParser, isExplicit } from './markdown-parser.ts';

@@ -18,7 +18,8 @@ const few = 20;
 const isSearched = (conversation: number) => (dialog(conversation)?.info?.members ?? 0) > most;
 const members = perConversation<readonly string[]>([]);
 
-async function ask(conversation: number) {
+/** loadMembers returns the IDs of a group's members, or only the first few in a large group. */
+export async function loadMembers(conversation: number) {
   const found: string[] = [];
   const limit = isSearched(conversation) ? few : most;
   let cursor: string | undefined;
@@ -28,6 +29,7 @@ async function ask(conversation: number) {
     cursor = page.cursor;
   } while (cursor && found.length < limit);
   members(conversation).value = found;
+  return found;
 }
 
 /** Usernames learned from successful lookups, by user ID. A user's card may omit the username. */
@@ -76,7 +78,7 @@ export function useMembers(conversation: number, sought: string | undefined): Pe
   const wanted = sought !== undefined;
   const further = useSignal<readonly string[]>([]);
   useEffect(() => {
-    if (wanted) void ask(conversation).catch(() => {});
+    if (wanted) void loadMembers(conversation).catch(() => {});
   }, [wanted]);
   useEffect(() => {
     if (!sought || !isSearched(conversation)) return;

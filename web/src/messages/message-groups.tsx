@@ -3,12 +3,12 @@
 
 import type { ComponentChildren } from 'preact';
 import { useMemo, useRef } from 'preact/hooks';
-import type { GroupActivity } from '../api/types.gen.ts';
+import type { GroupActivity } from '@kith/sdk/types';
 import { loadBotStart } from '../bots/entry.ts';
 import { loadChatScreens } from '../encryption/entry.tsx';
 import { hasPosts, isBot, isService, type Dialog } from '../store/dialog.ts';
 import { isEncrypted } from '../store/encrypted.ts';
-import type { Message } from '../store/log.ts';
+import type { Message } from '@kith/sdk/log';
 import type { OutboxItem } from '../store/outbox.ts';
 import { me, nameOf, person } from '../store/state.ts';
 import { openMissed } from '../catchup/entry.ts';

@@ -1,7 +1,7 @@
 // Renders message text with links, mentions and formatting. User input is never interpreted as HTML.
 
 import type { ComponentChildren } from 'preact';
-import type { Text as Said } from '../api/types.gen.ts';
+import type { Text as Said } from '@kith/sdk/types';
 import { openPerson } from '../profiles/open.tsx';
 import { toUsername } from '../route.ts';
 import { me } from '../store/state.ts';

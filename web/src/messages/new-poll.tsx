@@ -1,7 +1,7 @@
 // The form for creating a poll or quiz.
 
 import { useSignal } from '@preact/signals';
-import type { CreatePollRequest } from '../api/types.gen.ts';
+import type { CreatePollRequest } from '@kith/sdk/types';
 import type { Dialog } from '../store/dialog.ts';
 import { enqueue } from '../store/outbox.ts';
 import { Select, Switch } from '../ui/rows.tsx';

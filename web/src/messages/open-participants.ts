@@ -1,7 +1,7 @@
 // Lazy-loads the sheet that lists a message's voters, reactions or readers.
 
 import type { Dialog } from '../store/dialog.ts';
-import type { Message } from '../store/log.ts';
+import type { Message } from '@kith/sdk/log';
 import { openSheet } from '../ui/sheet.tsx';
 
 export type ParticipantKind = 'votes' | 'reactions' | 'reads';

@@ -1,7 +1,7 @@
 // Labels forwarded and AI-generated content. Every view of a post, comment or excerpt must show these
 // labels.
 
-import type { Forwarded, Generated } from '../api/types.gen.ts';
+import type { Forwarded, Generated } from '@kith/sdk/types';
 import { Icon } from '../ui/icons.tsx';
 import { nameOf, person } from '../store/state.ts';
 import { t } from '../i18n/index.ts';

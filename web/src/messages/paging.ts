@@ -3,7 +3,7 @@
 
 import type { Signal } from '@preact/signals';
 import { call } from '../api/socket.ts';
-import type { Event } from '../api/types.gen.ts';
+import type { Event } from '@kith/sdk/types';
 import {
   applyEvent,
   firstSeq,
@@ -14,7 +14,7 @@ import {
   prependPage,
   type Log,
   type Page,
-} from '../store/log.ts';
+} from '@kith/sdk/log';
 import { onEvent, pageSize } from '../store/sync.ts';
 import { fetchPolls } from './polls.ts';
 import { fetchReactions } from './reactions.tsx';

@@ -4,7 +4,7 @@ import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { call } from '../api/socket.ts';
 import type { Dialog } from '../store/dialog.ts';
-import type { Message } from '../store/log.ts';
+import type { Message } from '@kith/sdk/log';
 import { nameOf, person } from '../store/state.ts';
 import { PersonAvatar } from '../ui/avatar.tsx';
 import { Sheet } from '../ui/sheet.tsx';

@@ -2,7 +2,7 @@
 
 import { enqueue } from '../store/outbox.ts';
 import { dialog } from '../store/state.ts';
-import type { Message } from '../store/log.ts';
+import type { Message } from '@kith/sdk/log';
 import { authorOf } from '../dialogs/list.tsx';
 import { PersonAvatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';

@@ -2,10 +2,10 @@
 
 import { signal, type Signal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import type { PinItem } from '../api/types.gen.ts';
+import type { PinItem } from '@kith/sdk/types';
 import { call, connected } from '../api/socket.ts';
 import { throttled } from '../api/throttle.ts';
-import { overdue, type Message } from '../store/log.ts';
+import { isExpired, type Message } from '@kith/sdk/log';
 import { enqueue } from '../store/outbox.ts';
 import { onEvent } from '../store/sync.ts';
 import { Icon } from '../ui/icons.tsx';
@@ -59,7 +59,7 @@ onEvent((event) => {
 setInterval(() => {
   if (connected.value) return;
   for (const there of known.values()) {
-    const left = there.value.filter((p) => !overdue(p.message as Message, Date.now()));
+    const left = there.value.filter((p) => !isExpired(p.message as Message, Date.now()));
     if (left.length < there.value.length) there.value = left;
   }
 }, 1000);

@@ -2,9 +2,9 @@
 
 import { useEffect } from 'preact/hooks';
 import { connected as online } from '../api/socket.ts';
-import type { Content, PollItem } from '../api/types.gen.ts';
+import type { Content, PollItem } from '@kith/sdk/types';
 import { hasPosts, type Dialog } from '../store/dialog.ts';
-import type { Message } from '../store/log.ts';
+import type { Message } from '@kith/sdk/log';
 import { me } from '../store/state.ts';
 import { Icon } from '../ui/icons.tsx';
 import { formatFutureTime, formatDateTime, formatNumber, t } from '../i18n/index.ts';

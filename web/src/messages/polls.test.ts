@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { PollItem } from '../api/types.gen.ts';
+import type { PollItem } from '@kith/sdk/types';
 import { toggleOption, isOver, optionsIn, applyVote } from './polls.ts';
 
 const poll: PollItem = { seq: 4, options: ['Mon', 'Tue', 'Wed'], mine: [1], result: { votes: [2, 0, 1], voters: 3 } };

@@ -1,10 +1,10 @@
 // Poll state. The message contains the question and options; results are fetched separately.
 
-import type { PollItem } from '../api/types.gen.ts';
+import type { PollItem } from '@kith/sdk/types';
 import { call } from '../api/socket.ts';
 import { throttled } from '../api/throttle.ts';
 import { perConversation } from '../store/per-conversation.ts';
-import type { Message } from '../store/log.ts';
+import type { Message } from '@kith/sdk/log';
 import { pending, enqueue } from '../store/outbox.ts';
 import { onEvent } from '../store/sync.ts';
 import { pollOf } from './preview.ts';

@@ -1,6 +1,6 @@
 // One-line message previews for the chat list, quotes and the pinned bar.
 
-import type { MessageSent } from '../api/types.gen.ts';
+import type { MessageSent } from '@kith/sdk/types';
 import { textOf } from '../files/content.ts';
 import { t } from '../i18n/index.ts';
 import { maskSpoilers } from './spans.ts';
@@ -45,6 +45,8 @@ export function fullPreviewText(message: MessageSent | undefined): string {
   if (c.location) return truncate(c.location.name) || t.location;
   if (c.invoice) return `${t.invoice}: ${c.invoice.title}`;
   if (c.payment_receipt) return `${t.paymentReceipt}: ${c.payment_receipt.title}`;
+  if (c.call) return c.call.video ? t.videoCall : t.voiceCall;
+  if (c.custom) return `${t.customMessage} · ${truncate(c.custom.type)}`;
   if (c.live) return t.liveLocation;
   if (c.contact) return truncate(c.contact.name) || t.contact;
   return c.encrypted ? t.encryptedMessage : t.newer;

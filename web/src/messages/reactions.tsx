@@ -2,7 +2,7 @@
 // user's own reactions are applied optimistically.
 
 import { signal, type Signal } from '@preact/signals';
-import type { MessageReactions, ReactionCount } from '../api/types.gen.ts';
+import type { MessageReactions, ReactionCount } from '@kith/sdk/types';
 import { call } from '../api/socket.ts';
 import { onEvent } from '../store/sync.ts';
 import { pending, enqueue } from '../store/outbox.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Log, Row } from '../store/log.ts';
+import type { Log, Row } from '@kith/sdk/log';
 import { applyViewport, firstUnread, type ReadState } from './read-state.ts';
 
 const logOf = (first: number, last: number, more: Partial<Log> = {}): Log => ({

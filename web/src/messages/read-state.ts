@@ -1,8 +1,9 @@
 // Pure functions that decide which messages count as read. The read marker is a single seq, so it may
 // advance only past messages that the user has seen or deliberately skipped.
 
-import type { DialogState } from '../api/types.gen.ts';
-import { beginsAfter, messagesOf, type Log } from '../store/log.ts';
+import type { DialogState } from '@kith/sdk/types';
+import { canBeUnread } from '../store/dialog.ts';
+import { beginsAfter, messagesOf, type Log } from '@kith/sdk/log';
 
 export interface ReadState {
   /** The user has seen or deliberately skipped every message up to this seq. */
@@ -30,7 +31,7 @@ export interface Viewport {
 export function firstUnread(log: Log, { read = 0, unread }: DialogState, me: string, passed: number): number {
   if (!unread) return Infinity;
   const from = Math.max(read, passed) + 1;
-  const rows = messagesOf(log).filter((m) => m.seq >= from && m.by !== me && !m.body.revoked);
+  const rows = messagesOf(log).filter((m) => m.seq >= from && m.by !== me && canBeUnread(m.body));
   return beginsAfter(log, from) && (log.after || rows.length < unread)
     ? from
     : (rows[0]?.seq ?? (log.after ? from : Infinity));

@@ -1,6 +1,6 @@
 // Saved messages: the user's private chat, which the server creates on first use.
 
-import { call, type ApiError } from '../api/socket.ts';
+import { call, type KithError } from '../api/socket.ts';
 import { t } from '../i18n/all.ts';
 import { isSaved, type Dialog } from '../store/dialog.ts';
 import { enqueue, lastError } from '../store/outbox.ts';
@@ -15,7 +15,7 @@ export async function withSavedChat(act: (id: number) => void) {
   try {
     act(savedDialog().conversation_id || (await call('SavedMessages.Open', {})).conversation_id!);
   } catch (e) {
-    lastError.value = (e as ApiError).message;
+    lastError.value = (e as KithError).message;
   }
 }
 

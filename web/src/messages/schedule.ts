@@ -1,6 +1,6 @@
 // Scheduled messages, which the server stores until their send time.
 
-import type { Content, Reply, ScheduledItem } from '../api/types.gen.ts';
+import type { Content, Reply, ScheduledItem } from '@kith/sdk/types';
 import { call } from '../api/socket.ts';
 import { perConversation } from '../store/per-conversation.ts';
 import { pending, enqueue } from '../store/outbox.ts';

@@ -4,7 +4,7 @@ import { useSignal } from '@preact/signals';
 import { useRef } from 'preact/hooks';
 import { useEffect } from 'preact/hooks';
 import { connected } from '../api/socket.ts';
-import type { ScheduledItem } from '../api/types.gen.ts';
+import type { ScheduledItem } from '@kith/sdk/types';
 import { discard, pending, enqueue } from '../store/outbox.ts';
 import { Icon, type IconName } from '../ui/icons.tsx';
 import { openMenu, type MenuPosition } from '../ui/menu.tsx';

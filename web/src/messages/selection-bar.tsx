@@ -3,7 +3,7 @@
 import { useEffect } from 'preact/hooks';
 import type { Dialog } from '../store/dialog.ts';
 import { isEncrypted } from '../store/encrypted.ts';
-import type { Message } from '../store/log.ts';
+import type { Message } from '@kith/sdk/log';
 import { enqueue } from '../store/outbox.ts';
 import { authorOf } from '../dialogs/list.tsx';
 import { captionOf } from '../files/content.ts';

@@ -1,7 +1,7 @@
 // Multi-select state for bulk message actions.
 
 import { signal } from '@preact/signals';
-import type { Message } from '../store/log.ts';
+import type { Message } from '@kith/sdk/log';
 
 interface MessageSelection {
   conversation: number;

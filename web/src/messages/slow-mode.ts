@@ -10,7 +10,7 @@ import { serverNow } from '../store/time.ts';
 export function useSlowMode({ conversation_id, info, state }: Dialog): string {
   const ticks = useSignal(0);
   const interval = info?.slow_mode_seconds ?? 0;
-  const sending = interval && outbox.value.some((s) => makesMessage(s) && !s.refused && laneOf(s) === conversation_id);
+  const sending = interval && outbox.value.some((s) => makesMessage(s) && !s.error && laneOf(s) === conversation_id);
   const left = sending ? interval : Math.min(interval, Math.ceil(((state?.slow_mode_until ?? 0) - serverNow()) / 1000));
   useEffect(() => {
     if (left <= 0) return;

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import serverSource from '../../../actors/conversation/content_rights.go?raw';
 import bareLinkCases from '../../../actors/conversation/testdata/bare_links.json';
 import linkCases from '../../../internal/service/publicpages/testdata/links.json';
-import type { TextEntity } from '../api/types.gen.ts';
+import type { TextEntity } from '@kith/sdk/types';
 import { commonTLDs } from './links.ts';
 import { flatten, hostOf, matchesHost, spansOf, type Span } from './spans.ts';
 

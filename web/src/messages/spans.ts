@@ -1,6 +1,6 @@
 // Converts flat text entities to a tree of nested spans, such as a link inside bold text.
 
-import type { Text, TextEntity } from '../api/types.gen.ts';
+import type { Text, TextEntity } from '@kith/sdk/types';
 import { findLinks } from './links.ts';
 
 export interface Span {

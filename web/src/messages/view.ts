@@ -2,7 +2,7 @@
 // tracks what the user has read.
 
 import { signal, type Signal } from '@preact/signals';
-import { connected, type ApiError } from '../api/socket.ts';
+import { connected, type KithError } from '../api/socket.ts';
 import {
   applyEvent as logAfter,
   beginsAfter,
@@ -13,7 +13,7 @@ import {
   without,
   type Log,
   type Message,
-} from '../store/log.ts';
+} from '@kith/sdk/log';
 import { lastError } from '../store/outbox.ts';
 import { dialog, log, me } from '../store/state.ts';
 import { catchingUp, type DetachedLog } from '../store/sync.ts';
@@ -265,7 +265,7 @@ export class HistoryView {
    */
   private async fetch(seq: number, asked: boolean, then: (part: Log) => void) {
     const asking = (this.asking = {});
-    const part = await loadAround(this.conversation, { around: seq }).catch((no: ApiError) => {
+    const part = await loadAround(this.conversation, { around: seq }).catch((no: KithError) => {
       if (asked && asking === this.asking) lastError.value = connected.value ? no.message : t.notLoadedWhy;
     });
     if (asking !== this.asking) return;

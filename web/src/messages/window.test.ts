@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Log, Row } from '../store/log.ts';
+import type { Log, Row } from '@kith/sdk/log';
 import { between, messagesInWindow, maxMessagesFor, screens, slideWindow } from './window.ts';
 
 const log: Log = {

@@ -1,6 +1,6 @@
 // Pure functions for the window, which is the range of messages rendered in the DOM.
 
-import { messagesOf, type Log, type Message } from '../store/log.ts';
+import { messagesOf, type Log, type Message } from '@kith/sdk/log';
 
 /** Window is an inclusive range of seqs. `to` is Infinity when it includes new messages. */
 export interface Window {

@@ -2,9 +2,9 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { call, connected, type ApiError } from '../api/socket.ts';
+import { call, connected, type KithError } from '../api/socket.ts';
 import { throttled } from '../api/throttle.ts';
-import type { ListEncountersResponse, MetPerson } from '../api/types.gen.ts';
+import type { ListEncountersResponse, MetPerson } from '@kith/sdk/types';
 import { openDirect } from '../dialogs/direct.ts';
 import { PersonAvatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
@@ -28,7 +28,7 @@ const refreshEvery = 60_000;
 
 const changesList = new Set(['EncountersChanged', 'ConsentGiven', 'ConsentWithdrawn', 'PrivacyChanged', 'AgeChanged']);
 
-const show = (no: ApiError) => {
+const show = (no: KithError) => {
   lastError.value = no.message;
 };
 

@@ -1,8 +1,8 @@
 // The filters for the list of nearby users. The server stores and applies them.
 
 import { useSignal } from '@preact/signals';
-import { call, type ApiError } from '../api/socket.ts';
-import type { NearbyFilters } from '../api/types.gen.ts';
+import { call, type KithError } from '../api/socket.ts';
+import type { NearbyFilters } from '@kith/sdk/types';
 import { t } from '../i18n/all.ts';
 import { genderOf } from '../profiles/gender.ts';
 import { userResource } from '../store/resource.ts';
@@ -63,8 +63,8 @@ function FiltersEditor() {
     [busy.value, error.value] = [true, ''];
     await call('Nearby.SetFilters', { filters: next }).then(
       () => closeSheet(),
-      (no: ApiError) => {
-        error.value = no.passing ? strings.notSaved : no.message;
+      (no: KithError) => {
+        error.value = no.retryable ? strings.notSaved : no.message;
       },
     );
     busy.value = false;

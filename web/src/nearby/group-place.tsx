@@ -2,9 +2,9 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { call, connected, ApiError } from '../api/socket.ts';
+import { call, connected, KithError } from '../api/socket.ts';
 import { throttled } from '../api/throttle.ts';
-import type { Place } from '../api/types.gen.ts';
+import type { Place } from '@kith/sdk/types';
 import { Icon } from '../ui/icons.tsx';
 import { Select, RowLabel } from '../ui/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
@@ -94,8 +94,8 @@ function PlaceEditor({ conversation_id, place }: { conversation_id: number; plac
   const attempt = async (work: () => Promise<void>) => {
     if (busy.value) return;
     [busy.value, wrong.value] = [true, ''];
-    await work().catch((no: ApiError | 'denied' | 'noFix' | 'noService') => {
-      wrong.value = no instanceof ApiError ? (no.passing ? strings.notSaved : no.message) : strings.troubles[no];
+    await work().catch((no: KithError | 'denied' | 'noFix' | 'noService') => {
+      wrong.value = no instanceof KithError ? (no.retryable ? strings.notSaved : no.message) : strings.troubles[no];
     });
     busy.value = false;
   };

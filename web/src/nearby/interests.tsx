@@ -1,8 +1,8 @@
 // The editor for the user's interests, and the switch for matching nearby users by interest.
 
 import { useSignal } from '@preact/signals';
-import { call, type ApiError } from '../api/socket.ts';
-import type { GetInterestsResponse } from '../api/types.gen.ts';
+import { call, type KithError } from '../api/socket.ts';
+import type { GetInterestsResponse } from '@kith/sdk/types';
 import { Icon } from '../ui/icons.tsx';
 import { Switch } from '../ui/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
@@ -73,7 +73,7 @@ function InterestsEditor() {
       await call('Interests.Set', { tags: all });
       closeSheet();
     } catch (no) {
-      wrong.value = (no as ApiError).passing ? strings.notSaved : (no as ApiError).message;
+      wrong.value = (no as KithError).retryable ? strings.notSaved : (no as KithError).message;
     }
     busy.value = false;
   };

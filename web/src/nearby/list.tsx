@@ -3,9 +3,9 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
-import { call, connected, type ApiError } from '../api/socket.ts';
+import { call, connected, type KithError } from '../api/socket.ts';
 import { throttled } from '../api/throttle.ts';
-import type { NearbyPerson, RecheckNearbyRequest } from '../api/types.gen.ts';
+import type { NearbyPerson, RecheckNearbyRequest } from '@kith/sdk/types';
 import { PersonAvatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { UserBadge } from '../ui/badge.tsx';
@@ -46,7 +46,7 @@ export function List() {
   if ('code' in found)
     return (
       <p class="note small wrong" role="alert">
-        {found.passing ? strings.listLater : found.message}
+        {found.retryable ? strings.listLater : found.message}
       </p>
     );
   if (!found.rings.length && !found.alike.length)
@@ -131,7 +131,7 @@ function Row({ id, why }: { id: string; why?: NearbyPerson }) {
  * longer be visible.
  */
 function useFound(pages: number) {
-  const found = useSignal<NearbyResults | ApiError | undefined>(undefined);
+  const found = useSignal<NearbyResults | KithError | undefined>(undefined);
   const met = useRef(new Set<string>());
   useEffect(() => {
     if (!connected.value) {
@@ -152,7 +152,7 @@ function useFound(pages: number) {
         if (page.people)
           fetched.push({ user_ids: page.people.map((p) => p.user_id!), recheck_token: page.recheck_token });
         return page;
-      }).catch((no: ApiError) => no);
+      }).catch((no: KithError) => no);
       const strangers =
         'code' in now
           ? []
@@ -171,7 +171,7 @@ function useFound(pages: number) {
         const gone = replies.flatMap((reply) => reply.gone_user_ids ?? []);
         if (gone.length && found.value === shown) found.value = without(shown, gone);
       } catch (no) {
-        if (!(no as ApiError).passing && listed.length) void ask(); // The user's area or duration has changed.
+        if (!(no as KithError).retryable && listed.length) void ask(); // The user's area or duration has changed.
       }
     };
     const again = () => {

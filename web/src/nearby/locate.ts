@@ -2,7 +2,7 @@
 // never leave the browser.
 
 import { signal } from '@preact/signals';
-import { connected, ApiError } from '../api/socket.ts';
+import { connected, KithError } from '../api/socket.ts';
 import { savedPlaces } from '../store/persist.ts';
 import { fixes, nearby, loadLocalState, localStateVersion, type LocalState } from './state.ts';
 import type { Fix } from './stays.ts';
@@ -19,11 +19,11 @@ function remember(more: LocalState) {
 export type Failure = 'denied' | 'noFix' | 'noService' | 'notLoaded' | 'offline' | 'withdrawn' | 'private' | 'dropped';
 
 /** locationError is the most recent failure. locationErrorMessage formats it for display. */
-export const locationError = signal<Failure | ApiError | undefined>(undefined);
+export const locationError = signal<Failure | KithError | undefined>(undefined);
 
 export function setLocationError(no: unknown) {
   if (no !== 'dropped')
-    locationError.value = no instanceof ApiError || typeof no === 'string' ? (no as Failure | ApiError) : 'noFix';
+    locationError.value = no instanceof KithError || typeof no === 'string' ? (no as Failure | KithError) : 'noFix';
 }
 
 /** fixTimeout is the geolocation timeout, in ms. It excludes time spent on the browser's permission prompt. */

@@ -4,7 +4,7 @@
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { connected } from '../api/socket.ts';
-import type { NearbyStateResponse } from '../api/types.gen.ts';
+import type { NearbyStateResponse } from '@kith/sdk/types';
 import { Icon, type IconName } from '../ui/icons.tsx';
 import { openMenu } from '../ui/menu.tsx';
 import { route, toNearby, toSettings } from '../route.ts';

@@ -3,8 +3,8 @@
 
 import { signal, useSignal } from '@preact/signals';
 import { useEffect, useMemo } from 'preact/hooks';
-import { call, connected, ApiError } from '../api/socket.ts';
-import type { DiscoverResponse } from '../api/types.gen.ts';
+import { call, connected, KithError } from '../api/socket.ts';
+import type { DiscoverResponse } from '@kith/sdk/types';
 import { GroupAvatar } from '../ui/avatar.tsx';
 import { formatDistance } from '../map/distance.ts';
 import { Icon } from '../ui/icons.tsx';
@@ -36,7 +36,7 @@ const pages = signal(1);
 export interface NearbyPlaces {
   offered: boolean;
   here?: Point & { name?: string };
-  found?: (Spots & { from: Point; partial: boolean }) | ApiError;
+  found?: (Spots & { from: Point; partial: boolean }) | KithError;
 }
 
 /**
@@ -52,8 +52,8 @@ export function useNearbyPlaces(area: string | undefined, wide: boolean): Nearby
         () => {
           offered.value = true;
         },
-        (no: ApiError) => {
-          if (!no.passing) offered.value = false;
+        (no: KithError) => {
+          if (!no.retryable) offered.value = false;
         },
       );
   }, [connected.value]);
@@ -68,7 +68,7 @@ export function useNearbyPlaces(area: string | undefined, wide: boolean): Nearby
     let wanted = true;
     const look = async () => {
       const grid = await import('./outlines.ts').catch(() => {
-        throw new ApiError('not_found', t.notLoaded);
+        throw new KithError('not_found', t.notLoaded);
       });
       const from = typeof origin === 'string' ? grid.centerOf(origin) : origin;
       let partial = false;
@@ -76,8 +76,8 @@ export function useNearbyPlaces(area: string | undefined, wide: boolean): Nearby
         fetchListings(pages.value, grid.centerOf, async (cursor) => {
           const page =
             known.get(kind + cursor) ??
-            (await call('Discovery.Find', { kind, district: grid.districtOf(from), cursor }).catch((no: ApiError) => {
-              partial ||= no.passing || no.code === 'exhausted';
+            (await call('Discovery.Find', { kind, district: grid.districtOf(from), cursor }).catch((no: KithError) => {
+              partial ||= no.retryable || no.code === 'exhausted';
             }));
           if (page) known.set(kind + cursor, page);
           return page ?? {}; // Discovery may be disabled on this server.
@@ -92,7 +92,7 @@ export function useNearbyPlaces(area: string | undefined, wide: boolean): Nearby
       return { from, ...all, partial };
     };
     void look()
-      .catch((no: ApiError) => no)
+      .catch((no: KithError) => no)
       .then((now) => {
         if (wanted) found.value = now;
       });
@@ -156,7 +156,7 @@ export function PlaceList({ around: { found, here: point }, shown }: { around: N
   if ('code' in found)
     return (
       <p class="note small wrong" role="alert">
-        {found.passing ? strings.placesLater : found.message}
+        {found.retryable ? strings.placesLater : found.message}
       </p>
     );
   if (!found.places.length && !found.more && !found.partial)

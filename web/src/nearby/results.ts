@@ -1,6 +1,6 @@
 // Merges pages of Nearby.Find results into a grouped list of users.
 
-import type { FindNearbyResponse, NearbyPerson } from '../api/types.gen.ts';
+import type { FindNearbyResponse, NearbyPerson } from '@kith/sdk/types';
 
 export interface NearbyResults {
   alike: readonly NearbyPerson[]; // Users with shared interests, in server order. They are not repeated in `rings`.

@@ -1,7 +1,7 @@
 // Fetches, sorts and lays out nearby places. The server lists places by district, and distances are
 // computed on the client.
 
-import type { AroundPlacesResponse, DiscoveryItem, DiscoverResponse, Place } from '../api/types.gen.ts';
+import type { AroundPlacesResponse, DiscoveryItem, DiscoverResponse, Place } from '@kith/sdk/types';
 import type { Viewport } from '../map/view.tsx';
 import { distanceMetres, type Point } from '../ui/geo.ts';
 

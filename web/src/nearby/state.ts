@@ -3,7 +3,7 @@
 
 import { computed, effect, signal } from '@preact/signals';
 import { call, connected } from '../api/socket.ts';
-import type { NearbyStateResponse } from '../api/types.gen.ts';
+import type { NearbyStateResponse } from '@kith/sdk/types';
 import { savedPlaces } from '../store/persist.ts';
 import { userResource } from '../store/resource.ts';
 import { outbox, type OutboxItem } from '../store/outbox.ts';

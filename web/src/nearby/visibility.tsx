@@ -2,7 +2,7 @@
 // server. The flow only ever starts from a click.
 
 import { signal } from '@preact/signals';
-import { call, connected, type ApiError } from '../api/socket.ts';
+import { call, connected, type KithError } from '../api/socket.ts';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
 import { serverNow } from '../store/time.ts';
 import { t } from '../i18n/all.ts';
@@ -59,7 +59,7 @@ export const showAgain = () =>
  */
 export const showFor = (minutes: number) =>
   attempt(() =>
-    call('Nearby.Show', { minutes }).catch((no: ApiError) => {
+    call('Nearby.Show', { minutes }).catch((no: KithError) => {
       if (no.code !== 'invalid') throw no;
     }),
   );
@@ -73,7 +73,7 @@ async function showHere(minutes: () => number, wanted = () => true) {
 export function locationErrorMessage(): string {
   const no = locationError.value;
   if (typeof no === 'object')
-    return no.code === 'lost' || no.code === 'unknown' ? strings.troubles.noAnswer : no.message;
+    return no.code === 'offline' || no.code === 'unknown' ? strings.troubles.noAnswer : no.message;
   if (
     !no ||
     no === 'dropped' ||

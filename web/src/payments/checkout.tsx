@@ -3,14 +3,7 @@
 import { type Signal, useSignal } from '@preact/signals';
 import { httpCall } from '../api/http.ts';
 import { call } from '../api/socket.ts';
-import type {
-  Invoice,
-  LabeledPrice,
-  Order,
-  OrderInfo,
-  PaymentFormRequest,
-  PaymentFormResponse,
-} from '../api/types.gen.ts';
+import type { Invoice, LabeledPrice, Order, OrderInfo, PaymentFormRequest, PaymentFormResponse } from '@kith/sdk/types';
 import { botUsername } from '../store/dialog.ts';
 import { Radio, Switch } from '../ui/rows.tsx';
 import { openSheet, Sheet } from '../ui/sheet.tsx';

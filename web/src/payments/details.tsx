@@ -2,7 +2,7 @@
 
 import type { Signal } from '@preact/signals';
 import { useMemo } from 'preact/hooks';
-import type { Invoice, OrderInfo, ShippingAddress } from '../api/types.gen.ts';
+import type { Invoice, OrderInfo, ShippingAddress } from '@kith/sdk/types';
 import { countries } from '../i18n/countries.ts';
 import { Icon } from '../ui/icons.tsx';
 import { Field } from './fields.tsx';

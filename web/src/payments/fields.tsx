@@ -1,7 +1,7 @@
 // Parts of the payment forms.
 
 import type { ComponentChildren } from 'preact';
-import type { OrderInfo } from '../api/types.gen.ts';
+import type { OrderInfo } from '@kith/sdk/types';
 import './payments.css';
 
 interface FieldProps {

@@ -1,6 +1,6 @@
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import type { ApiError } from '../api/socket.ts';
+import type { KithError } from '../api/socket.ts';
 
 /** The delay between polls, in ms. Payments have no events, and are polled only while a sheet waits for them. */
 const pollInterval = 700;
@@ -29,7 +29,7 @@ export function useAction() {
     e?.preventDefault();
     if (busy.value) return;
     [busy.value, error.value] = [true, ''];
-    await action().catch((failure: ApiError) => {
+    await action().catch((failure: KithError) => {
       error.value = failure.message;
     });
     busy.value = false;

@@ -1,11 +1,11 @@
 // Invoices and receipts in a chat.
 
-import type { Image, PaymentReceipt } from '../api/types.gen.ts';
+import type { Image, PaymentReceipt } from '@kith/sdk/types';
 import { useBlur } from '../files/common.tsx';
 import { useFile } from '../files/fetch.ts';
 import { t } from '../i18n/index.ts';
 import type { Dialog } from '../store/dialog.ts';
-import type { Message } from '../store/log.ts';
+import type { Message } from '@kith/sdk/log';
 import { Icon } from '../ui/icons.tsx';
 import { InlineKeyboard } from '../bots/keyboard.tsx';
 import { formatMoney, totalOf } from './money.ts';

@@ -1,6 +1,6 @@
 // Amounts of money, which the API gives in ISO 4217 minor units.
 
-import type { LabeledPrice } from '../api/types.gen.ts';
+import type { LabeledPrice } from '@kith/sdk/types';
 import { language } from '../i18n/index.ts';
 
 // Intl's own numbers of decimals follow local custom, and differ from ISO 4217 for currencies such as RSD.

@@ -3,7 +3,7 @@
 import { type Signal, useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { call } from '../api/socket.ts';
-import type { PaymentProviderInfo, SetPaymentProviderRequest } from '../api/types.gen.ts';
+import type { PaymentProviderInfo, SetPaymentProviderRequest } from '@kith/sdk/types';
 import { showError } from '../bots/callback.tsx';
 import { Row } from '../bots/row.tsx';
 import { CopyRow } from '../bots/token.tsx';

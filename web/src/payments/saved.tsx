@@ -3,7 +3,7 @@
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { call } from '../api/socket.ts';
-import type { SavedPaymentDataResponse } from '../api/types.gen.ts';
+import type { SavedPaymentDataResponse } from '@kith/sdk/types';
 import { t } from '../i18n/index.ts';
 import { premium } from '../premium/state.ts';
 import { botUsername } from '../store/dialog.ts';

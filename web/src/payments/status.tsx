@@ -1,6 +1,6 @@
 // The progress or result of an order.
 
-import type { Order } from '../api/types.gen.ts';
+import type { Order } from '@kith/sdk/types';
 import { t } from '../i18n/index.ts';
 import { Icon, type IconName } from '../ui/icons.tsx';
 import { closeSheet } from '../ui/sheet.tsx';

@@ -1,7 +1,7 @@
 // The Activity tab of the People section.
 
 import { useEffect, useRef } from 'preact/hooks';
-import type { PersonNotice } from '../api/types.gen.ts';
+import type { PersonNotice } from '@kith/sdk/types';
 import { formatShortTime, t } from '../i18n/all.ts';
 import { toPerson } from '../route.ts';
 import { nameOf, person } from '../store/state.ts';

@@ -1,7 +1,7 @@
 // Imports an address book to find users by phone number. The upload requires the user's consent.
 
 import { useSignal } from '@preact/signals';
-import { call, connected, type ApiError } from '../api/socket.ts';
+import { call, connected, type KithError } from '../api/socket.ts';
 import { PersonAvatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { closeSheet, confirm, Sheet } from '../ui/sheet.tsx';
@@ -63,7 +63,7 @@ export function AddressBook() {
       sent.value = all.length;
       cards.value = undefined;
     } catch (e) {
-      wrong.value = (e as ApiError).message;
+      wrong.value = (e as KithError).message;
       sent.value = undefined;
     }
   };

@@ -1,6 +1,6 @@
 // The list of blocked users. Users are not notified when they are blocked.
 
-import type { BlockedPerson } from '../api/types.gen.ts';
+import type { BlockedPerson } from '@kith/sdk/types';
 import { peoplePickerSheet } from '../groups/people-picker.tsx';
 import { PersonAvatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';

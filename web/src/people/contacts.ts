@@ -1,7 +1,7 @@
 // The user's saved contacts and their private names.
 
 import { computed } from '@preact/signals';
-import type { SavedContact } from '../api/types.gen.ts';
+import type { SavedContact } from '@kith/sdk/types';
 import { fetchAllPages, userResource, type Action } from '../store/resource.ts';
 import { updatePeople, person } from '../store/state.ts';
 

@@ -1,7 +1,7 @@
 // Followed pages and incoming follow requests.
 
 import { call } from '../api/socket.ts';
-import type { PendingFollower } from '../api/types.gen.ts';
+import type { PendingFollower } from '@kith/sdk/types';
 import { openSoon } from '../dialogs/direct.ts';
 import type { Dialog } from '../store/dialog.ts';
 import { fetchAllPages, userResource } from '../store/resource.ts';

@@ -2,8 +2,8 @@
 
 import { useSignal } from '@preact/signals';
 import { useRef } from 'preact/hooks';
-import type { ApiError } from '../api/socket.ts';
-import type { FriendQuestion } from '../api/types.gen.ts';
+import type { KithError } from '../api/socket.ts';
+import type { FriendQuestion } from '@kith/sdk/types';
 import { openFilePicker } from '../files/picker.ts';
 import { enqueueWithFiles, type AddFile } from '../files/send.ts';
 import { lastError } from '../store/outbox.ts';
@@ -59,7 +59,7 @@ export function FriendPolicySheet() {
       await saved;
       if (form.current) closeSheet();
     } catch (no) {
-      if (form.current) [busy.value, error.value, lastError.value] = [false, (no as ApiError).message, ''];
+      if (form.current) [busy.value, error.value, lastError.value] = [false, (no as KithError).message, ''];
     }
   };
   return (

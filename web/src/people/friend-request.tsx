@@ -1,7 +1,7 @@
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { call, connected, type ApiError } from '../api/socket.ts';
-import type { FriendRulesResponse } from '../api/types.gen.ts';
+import { call, connected, type KithError } from '../api/socket.ts';
+import type { FriendRulesResponse } from '@kith/sdk/types';
 import { closeSheet, Sheet } from '../ui/sheet.tsx';
 import { lastError } from '../store/outbox.ts';
 import { nameOf, person } from '../store/state.ts';
@@ -31,7 +31,7 @@ export const friendRequestSheet = (id: string) => () => {
         (r) => {
           rules.value = r;
         },
-        (no: ApiError) => {
+        (no: KithError) => {
           refused.value = no.message;
         },
       );
@@ -50,7 +50,7 @@ export const friendRequestSheet = (id: string) => () => {
       if (!wrong) return closeSheet();
       refused.value = strings.wrongAnswer;
     } catch (no) {
-      refused.value = (no as ApiError).message;
+      refused.value = (no as KithError).message;
       lastError.value = ''; // The form shows the error instead.
     }
     busy.value = false;

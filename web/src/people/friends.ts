@@ -1,7 +1,7 @@
 // The user's friends and friend request policy.
 
 import { computed } from '@preact/signals';
-import type { Friend, FriendRulesResponse, FriendRulesRule } from '../api/types.gen.ts';
+import type { Friend, FriendRulesResponse, FriendRulesRule } from '@kith/sdk/types';
 import { fetchAllPages, userResource, type Action } from '../store/resource.ts';
 import { updatePeople, me } from '../store/state.ts';
 import { pendingFriends } from './pending-friends.ts';

@@ -1,7 +1,7 @@
 // The friendship status and actions on a user's profile.
 
 import { useState } from 'preact/hooks';
-import type { PendingFriend } from '../api/types.gen.ts';
+import type { PendingFriend } from '@kith/sdk/types';
 import { Icon } from '../ui/icons.tsx';
 import { confirm, openSheet } from '../ui/sheet.tsx';
 import { hasInteracted } from '../ui/clickjacking.ts';

@@ -1,4 +1,4 @@
-import type { InvitableContact, SavedContact } from '../api/types.gen.ts';
+import type { InvitableContact, SavedContact } from '@kith/sdk/types';
 
 const fullName = (c: InvitableContact | SavedContact) => [c.first_name, c.last_name].filter(Boolean).join(' ');
 

@@ -2,8 +2,8 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect, useMemo } from 'preact/hooks';
-import { call, connected, type ApiError } from '../api/socket.ts';
-import type { InvitableContact } from '../api/types.gen.ts';
+import { call, connected, type KithError } from '../api/socket.ts';
+import type { InvitableContact } from '@kith/sdk/types';
 import { language, t } from '../i18n/all.ts';
 import { hasAll, wordsOf } from '../i18n/search.ts';
 import { ActionRow } from '../start/action-row.tsx';
@@ -41,7 +41,7 @@ export function InviteFriends() {
       (all) => {
         if (!stale) [entries.value, error.value] = [all, ''];
       },
-      (e: ApiError) => {
+      (e: KithError) => {
         if (!stale) error.value = e.message;
       },
     );

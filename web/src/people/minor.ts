@@ -1,6 +1,6 @@
 // The user's age group. This module imports no strings, so any screen can use it cheaply.
 
-import type { GetAgeResponse } from '../api/types.gen.ts';
+import type { GetAgeResponse } from '@kith/sdk/types';
 import { userResource } from '../store/resource.ts';
 
 /** The current user's age group and the server's age requirements. */

@@ -1,7 +1,7 @@
 // Notices about new friends, followers and contacts.
 
 import { computed } from '@preact/signals';
-import type { PersonNotice } from '../api/types.gen.ts';
+import type { PersonNotice } from '@kith/sdk/types';
 import { userResource } from '../store/resource.ts';
 
 /** The user's notices, newest first, or undefined while loading. */

@@ -1,6 +1,6 @@
 // Incoming and outgoing friend requests.
 
-import type { PendingFriend } from '../api/types.gen.ts';
+import type { PendingFriend } from '@kith/sdk/types';
 import { fetchAllPages, userResource, type Action } from '../store/resource.ts';
 
 /** applyAction optimistically applies a pending action to the friend requests. */

@@ -69,7 +69,7 @@ const find = () =>
     peoplePickerSheet({
       title: strings.findSomebody,
       action: strings.show,
-      one: true,
+      max: 1,
       done: ([id]) => {
         closeSheet();
         navigate(toPerson(id!));

@@ -2,6 +2,7 @@
 
 import { assistants } from '../assistant/catalog.ts';
 import { session } from '../api/session.ts';
+import { callsEnabled } from '../calls/entry.ts';
 import { PreviewSetting } from '../cards/preview-setting.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { RowLabel, Rows, Switch } from '../ui/rows.tsx';
@@ -55,7 +56,7 @@ export function Privacy() {
       </Rows>
       <h2>{strings.whoCanReach}</h2>
       <Rows>
-        {contactActions.map((act) => (
+        {contactActions.filter(applies).map((act) => (
           <Rule key={act} act={act} />
         ))}
         <LinkRow
@@ -108,12 +109,13 @@ export function Privacy() {
 }
 
 /** applies reports whether the feature that a rule controls is enabled on this server. */
-const applies = (act: RuleAction) =>
-  act === 'SEE_LIVE'
-    ? ownShares.value.max_seconds
-    : act === 'SHOW_TO_ASSISTANT'
-      ? assistants().length || purposes.value.some((p) => p === 'translation' || p === 'transcription')
-      : act !== 'SEE_NEARBY' || nearbyEnabled.value;
+function applies(act: RuleAction) {
+  if (act === 'SEE_LIVE') return ownShares.value.max_seconds;
+  if (act === 'CALL' || act === 'CALL_DIRECTLY') return callsEnabled.value;
+  if (act === 'SHOW_TO_ASSISTANT')
+    return assistants().length || purposes.value.some((p) => p === 'translation' || p === 'transcription');
+  return act !== 'SEE_NEARBY' || nearbyEnabled.value;
+}
 
 function Rule({ act }: { act: RuleAction }) {
   const rule = ruleFor(act);

@@ -4,7 +4,7 @@
 import { signal, useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { call, connected } from '../api/socket.ts';
-import type { PersonItem, PrivacyDecision } from '../api/types.gen.ts';
+import type { PersonItem, PrivacyDecision } from '@kith/sdk/types';
 import { sharedGroup } from '../groups/acquaintances.ts';
 import { peoplePickerSheet } from '../groups/people-picker.tsx';
 import { Icon } from '../ui/icons.tsx';
@@ -14,6 +14,7 @@ import { ProfileHeader } from '../profiles/person.tsx';
 import { me, nameOf, person } from '../store/state.ts';
 import { blocked } from './blocked.tsx';
 import { Lazy } from '../ui/lazy.tsx';
+import { callsEnabled } from '../calls/entry.ts';
 import { DataExport } from '../legal/data-export.tsx';
 import { rules, type RuleAudience, type RuleAction } from './rules.ts';
 import { strings } from './strings.ts';
@@ -117,6 +118,7 @@ function Card({ seen: { card, decisions }, who }: { seen: PreviewResult; who: st
         : strings.notFor(who);
   const hidden = decisions
     .filter((d) => d.act !== 'SEE_LIVE' && (d.act !== 'SEE_NEARBY' || nearbyEnabled.value))
+    .filter((d) => callsEnabled.value || (d.act !== 'CALL' && d.act !== 'CALL_DIRECTLY'))
     .filter((d) => !d.allowed && d.act! in strings.acts && d.act !== 'SEND_MESSAGE'); // The button already shows this rule.
   return (
     <>

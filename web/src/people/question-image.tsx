@@ -1,6 +1,6 @@
 // The image of a friend verification question.
 
-import type { FilePlace } from '../api/types.gen.ts';
+import type { FilePlace } from '@kith/sdk/types';
 import { useObjectUrl } from '../files/common.tsx';
 import { useFile } from '../files/fetch.ts';
 import { strings as fileStrings } from '../files/strings.ts';

@@ -6,7 +6,7 @@ import { confirm } from '../ui/sheet.tsx';
 import { focusLog } from '../messages/actions.tsx';
 import { navigate } from '../route.ts';
 import type { Dialog } from '../store/dialog.ts';
-import { messagesOf } from '../store/log.ts';
+import { messagesOf } from '@kith/sdk/log';
 import { enqueue } from '../store/outbox.ts';
 import { updateDialog, log, nameOf, person } from '../store/state.ts';
 import { dropConversation, scheduleSync } from '../store/sync.ts';

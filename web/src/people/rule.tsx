@@ -1,7 +1,7 @@
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { call, connected } from '../api/socket.ts';
-import type { SetPrivacyExceptionRequestRule, PrivacyException } from '../api/types.gen.ts';
+import type { SetPrivacyExceptionRequestRule, PrivacyException } from '@kith/sdk/types';
 import { peoplePickerSheet } from '../groups/people-picker.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { Radio } from '../ui/rows.tsx';

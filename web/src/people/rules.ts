@@ -1,6 +1,6 @@
 // The privacy rules that control who can see and contact the user.
 
-import type { PrivacyAction, Audience, PrivacySetting } from '../api/types.gen.ts';
+import type { PrivacyAction, Audience, PrivacySetting } from '@kith/sdk/types';
 import { userResource, type Action } from '../store/resource.ts';
 
 /** The audiences from widest to narrowest. Each includes all later ones. */
@@ -19,7 +19,14 @@ export const visibilityActions = [
   'CREDIT',
   'SHOW_TO_ASSISTANT',
 ] as const satisfies PrivacyAction[];
-export const contactActions = ['SEND_MESSAGE', 'INVITE', 'FOLLOW', 'FIND_BY_NUMBER'] as const satisfies PrivacyAction[];
+export const contactActions = [
+  'SEND_MESSAGE',
+  'CALL',
+  'CALL_DIRECTLY',
+  'INVITE',
+  'FOLLOW',
+  'FIND_BY_NUMBER',
+] as const satisfies PrivacyAction[];
 export type RuleAction = (typeof visibilityActions | typeof contactActions)[number];
 
 export type Rules = readonly PrivacySetting[];

@@ -1,6 +1,6 @@
 // Extracts names and phone numbers from vCard files of any version.
 
-import type { PhoneContact } from '../api/types.gen.ts';
+import type { PhoneContact } from '@kith/sdk/types';
 import { compactNumber } from '../i18n/digits.ts';
 
 /** A Card is an address book entry. Its numbers are not normalized. */

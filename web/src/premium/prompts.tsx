@@ -1,7 +1,7 @@
 // Prompts that lead to Settings > Premium from a locked feature or a limit.
 
-import { call, type ApiError } from '../api/socket.ts';
-import type { GetPremiumResponse, PremiumLimit } from '../api/types.gen.ts';
+import { call, type KithError } from '../api/socket.ts';
+import type { GetPremiumResponse, PremiumLimit } from '@kith/sdk/types';
 import { formatBytes, formatNumber } from '../i18n/index.ts';
 import { toSettings } from '../route.ts';
 import { lastError } from '../store/outbox.ts';
@@ -36,7 +36,7 @@ export async function requirePremium(feature: 'translation' | 'transcription') {
 }
 
 /** offerHigherLimit replaces the toast of a limit error with an offer, if Premium raises that limit. */
-export async function offerHigherLimit({ reason = '' }: ApiError) {
+export async function offerHigherLimit({ reason = '' }: KithError) {
   const name = limitsByReason[reason];
   const upgrade = name && describeUpgrade(await call('Premium.Get', {}), name);
   if (!upgrade) return;

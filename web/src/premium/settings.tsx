@@ -3,7 +3,7 @@
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { httpCall } from '../api/http.ts';
-import type { GetPremiumResponse } from '../api/types.gen.ts';
+import type { GetPremiumResponse } from '@kith/sdk/types';
 import { cachedFormatter, t } from '../i18n/index.ts';
 import { formatMoney } from '../payments/money.ts';
 import { lastError } from '../store/outbox.ts';

@@ -1,6 +1,6 @@
 // The server's Premium offer and the user's status.
 
-import type { GetPremiumResponse } from '../api/types.gen.ts';
+import type { GetPremiumResponse } from '@kith/sdk/types';
 import { userResource } from '../store/resource.ts';
 
 export const premium = userResource<GetPremiumResponse>({

@@ -1,7 +1,7 @@
 // Lists, renames and unpairs accessories. Pairing requires a phone app.
 
 import { useSignal } from '@preact/signals';
-import type { Accessory, ListAccessoriesResponse } from '../api/types.gen.ts';
+import type { Accessory, ListAccessoriesResponse } from '@kith/sdk/types';
 import { Icon } from '../ui/icons.tsx';
 import { RowLabel, Rows } from '../ui/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';

@@ -8,7 +8,7 @@ test('a name is mine, taken, free, wrong, or nobody knows', async () => {
   expect(await checkUsername('maya', 'ann', async () => ({ user_id: 'bob' }))).toEqual({ is: 'taken' });
   expect(await checkUsername('maya', 'ann', refuse('not_found'))).toEqual({ is: 'free' });
   expect(await checkUsername('m', 'ann', refuse('invalid'))).toEqual({ is: 'wrong', why: 'a sentence' });
-  expect(await checkUsername('maya', 'ann', refuse('lost'))).toEqual({ is: 'unknown' });
+  expect(await checkUsername('maya', 'ann', refuse('offline'))).toEqual({ is: 'unknown' });
   expect(await checkUsername('', 'ann', refuse('invalid'))).toEqual({ is: 'empty' });
 });
 

@@ -1,6 +1,6 @@
 // Username availability checks. The server validates the format and supplies the error message.
 
-import type { ApiError } from '../api/socket.ts';
+import type { KithError } from '../api/socket.ts';
 
 export type Availability =
   | { is: 'empty' | 'mine' | 'free' | 'taken' }
@@ -17,7 +17,7 @@ export async function checkUsername(
   try {
     return { is: (await find(name)).user_id === me ? 'mine' : 'taken' };
   } catch (e) {
-    const { code, message } = e as ApiError;
+    const { code, message } = e as KithError;
     return code === 'not_found'
       ? { is: 'free' }
       : code === 'invalid'

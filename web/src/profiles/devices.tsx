@@ -1,7 +1,7 @@
 // The settings page for listing and signing out devices.
 
 import { signal } from '@preact/signals';
-import type { DeviceItem } from '../api/types.gen.ts';
+import type { DeviceItem } from '@kith/sdk/types';
 import { call, connected } from '../api/socket.ts';
 import { session } from '../api/session.ts';
 import { Icon } from '../ui/icons.tsx';

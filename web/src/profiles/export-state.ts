@@ -2,7 +2,7 @@
 // case the account is compromised.
 
 import { effect } from '@preact/signals';
-import type { GetExportResponse } from '../api/types.gen.ts';
+import type { GetExportResponse } from '@kith/sdk/types';
 import { session } from '../api/session.ts';
 import { userResource } from '../store/resource.ts';
 

@@ -3,7 +3,7 @@
 import { computed, effect } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { watchPerson, connected } from '../api/socket.ts';
-import type { PersonItem } from '../api/types.gen.ts';
+import type { PersonItem } from '@kith/sdk/types';
 import { isSecret } from '../encryption/state.ts';
 import { chats, dialog, person, setWatchedPerson, unwatchPerson } from '../store/state.ts';
 import { onEvent, fetchProfiles } from '../store/sync.ts';

@@ -2,7 +2,7 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { connected, type ApiError } from '../api/socket.ts';
+import { connected, type KithError } from '../api/socket.ts';
 import { PersonAvatar } from '../ui/avatar.tsx';
 import { Rows } from '../ui/rows.tsx';
 import { openSheet } from '../ui/sheet.tsx';
@@ -20,7 +20,7 @@ import { Username } from './username.tsx';
 async function setStatus(status: string) {
   const { presence } = person(me.value);
   updatePeople([{ user_id: me.value, presence: { ...presence, status } }]);
-  await enqueue('Presence.SetStatus', { status }).catch((e: ApiError) => {
+  await enqueue('Presence.SetStatus', { status }).catch((e: KithError) => {
     updatePeople([{ user_id: me.value, presence }]);
     throw e;
   });
@@ -103,7 +103,7 @@ function Field({ says, value = '', hint, complete = 'off', among, save }: FieldP
       try {
         await save(next);
       } catch (e) {
-        refused.value = (e as ApiError).message;
+        refused.value = (e as KithError).message;
         lastError.value = ''; // Show the error inline instead of in a toast.
         return;
       }

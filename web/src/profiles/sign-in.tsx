@@ -19,7 +19,7 @@ import { deletedRoute, codeRestricted, signInReason } from './close-codes.ts';
 
 const required = () => import('../legal/onboarding.tsx');
 
-export function SignIn() {
+export function SignIn({ heading = location.hostname }: { heading?: string }) {
   const why = signInReason(closeCode.value);
   useEffect(() => {
     if (why === 'expired' || why === 'invalid') retireWriter(); // Drop the cache, since deletions and sign-outs can no longer reach this tab.
@@ -53,7 +53,7 @@ export function SignIn() {
       </main>
     );
   if (!signInMethods.value) return null;
-  const { title, says, link } = why ? t.ended[why] : { title: location.hostname, says: '', link: true };
+  const { title, says, link } = why ? t.ended[why] : { title: heading, says: '', link: true };
   return (
     <main class="nothing enter whole">
       <Logo />

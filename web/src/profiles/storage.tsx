@@ -10,6 +10,7 @@ import { Lazy } from '../ui/lazy.tsx';
 import { Rows } from '../ui/rows.tsx';
 import { confirm } from '../ui/sheet.tsx';
 import { loadLocalState } from '../nearby/state.ts';
+import { callsLoaded } from '../calls/entry.ts';
 import { stopPush } from '../push/entry.ts';
 import { erase, eraseCache, savedPlaces } from '../store/persist.ts';
 import { outbox } from '../store/outbox.ts';
@@ -42,6 +43,7 @@ export const signOut = () =>
     losing(leaving()),
     t.signOut,
     async () => {
+      if (callsLoaded.value) await import('../calls/actions.ts').then((m) => m.hangUpBeforeSignOut()).catch(() => {});
       disconnect();
       await stopPush();
       await signOutDevice();

@@ -1,6 +1,6 @@
 // Optimistic updates of the user's own profile.
 
-import type { ApiError, Request } from '../api/socket.ts';
+import type { KithError, Request } from '../api/socket.ts';
 import { enqueue } from '../store/outbox.ts';
 import { updatePeople, me, person } from '../store/state.ts';
 
@@ -11,7 +11,7 @@ export async function updateProfile(change: ProfileChange) {
   const old = person(me.value);
   const before = Object.fromEntries(Object.keys(change).map((k) => [k, old[k as keyof ProfileChange]]));
   updatePeople([{ user_id: me.value, ...change }]);
-  await enqueue('Profiles.Change', change).catch((e: ApiError) => {
+  await enqueue('Profiles.Change', change).catch((e: KithError) => {
     updatePeople([{ user_id: me.value, ...before }]);
     throw e;
   });

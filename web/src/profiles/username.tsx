@@ -3,7 +3,7 @@
 import { useSignal } from '@preact/signals';
 import { useMemo } from 'preact/hooks';
 import { canRefreshToken } from '../api/http.ts';
-import { call, type ApiError } from '../api/socket.ts';
+import { call, type KithError } from '../api/socket.ts';
 import { Icon } from '../ui/icons.tsx';
 import { closeSheet, confirm } from '../ui/sheet.tsx';
 import { enqueue, lastError } from '../store/outbox.ts';
@@ -23,7 +23,7 @@ const again = () => void fetchProfiles([me.value]);
  * used to sign in.
  */
 const rename = (method: 'Profiles.ClaimName' | 'Profiles.DropName', username: string) =>
-  void enqueue(method, { username }).catch(async (no: ApiError) => {
+  void enqueue(method, { username }).catch(async (no: KithError) => {
     again();
     if (no.code !== 'denied' || !canRefreshToken()) return;
     lastError.value = '';

@@ -3,14 +3,14 @@
 import type { ComponentChildren } from 'preact';
 import { useEffect, useMemo } from 'preact/hooks';
 import { call } from '../api/socket.ts';
-import type { GetGroupResponse } from '../api/types.gen.ts';
+import type { GetGroupResponse } from '@kith/sdk/types';
 import { GroupHeader } from '../groups/header.tsx';
 import { memberCountLabel } from '../groups/presence.ts';
 import { History } from '../messages/history.tsx';
 import { fetchPins, PinnedBar, pins } from '../messages/pins.tsx';
 import { route } from '../route.ts';
 import type { Dialog } from '../store/dialog.ts';
-import { empty, mergeLatest, messagesOf } from '../store/log.ts';
+import { empty, mergeLatest, messagesOf } from '@kith/sdk/log';
 import { log, visiting } from '../store/state.ts';
 import { pageSize } from '../store/sync.ts';
 import { ChatAvatar } from '../ui/avatar.tsx';

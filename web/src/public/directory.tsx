@@ -2,7 +2,7 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { call, connected, type ApiError } from '../api/socket.ts';
+import { call, connected, type KithError } from '../api/socket.ts';
 import { loadBotStart } from '../bots/entry.ts';
 import { isSpambot } from '../sanctions/spambot.tsx';
 import { toChat, toPerson, toSettings } from '../route.ts';
@@ -89,8 +89,8 @@ function UsernameRedirect({ username, start }: Props) {
           else if (location.hash === here)
             location.replace(conversation_id ? toChat(conversation_id) : toPerson(user_id));
         },
-        (no: ApiError) => {
-          error.value = no.passing ? no.message : strings.notFound(username);
+        (no: KithError) => {
+          error.value = no.retryable ? no.message : strings.notFound(username);
         },
       );
   }, [connected.value]);

@@ -2,8 +2,8 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { call, connected, type ApiError } from '../api/socket.ts';
-import type { DiscoveryItem } from '../api/types.gen.ts';
+import { call, connected, type KithError } from '../api/socket.ts';
+import type { DiscoveryItem } from '@kith/sdk/types';
 import { toChat } from '../route.ts';
 import { GroupAvatar } from '../ui/avatar.tsx';
 import { closeSheet } from '../ui/sheet.tsx';
@@ -36,7 +36,7 @@ async function nextPage({ words = '', chats, cursor }: Results): Promise<Results
   let error: string | undefined;
   const [exact, page] = await Promise.all([
     cursor ? [] : lookUp(words).catch(() => []),
-    call('Discovery.Find', { words: words.replace(/^@/, ''), chats_only: true, cursor }).catch((no: ApiError) => {
+    call('Discovery.Find', { words: words.replace(/^@/, ''), chats_only: true, cursor }).catch((no: KithError) => {
       error = no.message;
       return { found: [], cursor };
     }),

@@ -1,6 +1,6 @@
 // Shows a chat's public link.
 
-import type { GetGroupResponse } from '../api/types.gen.ts';
+import type { GetGroupResponse } from '@kith/sdk/types';
 import { Copy } from '../groups/link.tsx';
 import { toUsername } from '../route.ts';
 import { Icon } from '../ui/icons.tsx';

@@ -1,8 +1,8 @@
 // The sheet in which the owner makes a chat public or private.
 
 import { useSignal } from '@preact/signals';
-import { call, connected, type ApiError } from '../api/socket.ts';
-import type { GetGroupResponse } from '../api/types.gen.ts';
+import { call, connected, type KithError } from '../api/socket.ts';
+import type { GetGroupResponse } from '@kith/sdk/types';
 import { enqueue } from '../store/outbox.ts';
 import { closeSheet, confirm, Sheet } from '../ui/sheet.tsx';
 import { t } from '../i18n/all.ts';
@@ -16,7 +16,7 @@ export function UsernameSheet({ group: { conversation_id = 0, username: current 
   const save = (e: Event) => {
     e.preventDefault();
     busy.value = true;
-    call('Groups.SetUsername', { conversation_id, username }).then(closeSheet, (no: ApiError) => {
+    call('Groups.SetUsername', { conversation_id, username }).then(closeSheet, (no: KithError) => {
       [error.value, busy.value] = [no.message, false];
     });
   };

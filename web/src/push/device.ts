@@ -2,9 +2,9 @@
 // receives the pushes; see notify.ts.
 
 import { computed, effect, signal, untracked } from '@preact/signals';
-import { call, connected, ApiError } from '../api/socket.ts';
+import { call, connected, KithError } from '../api/socket.ts';
 import { randomId } from '../api/session.ts';
-import type { GetPushResponse, PushSettings } from '../api/types.gen.ts';
+import type { GetPushResponse, PushSettings } from '@kith/sdk/types';
 import { isSecret } from '../encryption/state.ts';
 import { personNotices } from '../people/notices.ts';
 import { route } from '../route.ts';
@@ -14,7 +14,7 @@ import { archived, chats, dialog, dialogs, tribes } from '../store/state.ts';
 import { onEvent } from '../store/sync.ts';
 import { language } from '../i18n/index.ts';
 import { setPushEnabled, pushEnabled } from './entry.ts';
-import type { PushPayload, LockName } from './types.ts';
+import type { CallAction, PushPayload, LockName } from './types.ts';
 
 /** purpose is the consent purpose for push notifications. */
 export const purpose = 'push';
@@ -112,7 +112,7 @@ function renew() {
       renewed.value = true;
     },
     (no) => {
-      if (no instanceof ApiError && no.code === 'denied') void unsubscribe(); // Consent was withdrawn. Other errors are retried on reconnect.
+      if (no instanceof KithError && no.code === 'denied') void unsubscribe(); // Consent was withdrawn. Other errors are retried on reconnect.
     },
   );
 }
@@ -120,9 +120,10 @@ function renew() {
 const active = computed(() => pushEnabled.value && permission.value === 'granted');
 
 /** isRead reports whether the user has seen the subject of a notification. */
-function isRead({ tag, conversation_id, seq = 0, post }: PushPayload): boolean {
+function isRead({ tag, conversation_id, seq = 0, post, expires_at = 0 }: PushPayload): boolean {
   const at = route.peek();
   if (tag.startsWith('p:')) return false; // See the effect on personNotices.
+  if (tag.startsWith('call:')) return expires_at < Date.now(); // An offline browser misses the retraction.
   if (tag === 'm') return at.at === 'chat' && isSecret(at.conversation); // The push does not name its secret chat.
   if (tag.startsWith('r:')) return at.at === 'chat' && at.conversation === conversation_id && at.seq === seq; // Reminders refer to already read messages, so ignore the read marker.
   if (!post && !seq) return at.at === 'tribes' && at.path[0] === 'activity';
@@ -160,6 +161,20 @@ effect(() => {
     void close(({ tag, seq }) => tag.startsWith('p:') && !notices.some((n) => n.unread && n.seq === seq));
 });
 
+/** hasCallAction is true if the service worker may hold a click on Answer or Decline, which may have opened this tab. */
+const hasCallAction = signal(true);
+effect(() => {
+  if (!active.value || !connected.value || !hasCallAction.value) return;
+  hasCallAction.value = false;
+  void navigator.serviceWorker.ready.then((worker) => worker.active?.postMessage({ claimCallAction: true }));
+});
+
+async function runCallAction({ answer, push: { conversation_id, call_id = 0, video = false } }: CallAction) {
+  const { answerCall, declineCall } = await import('../calls/actions.ts');
+  if (answer) answerCall(conversation_id, call_id, video);
+  else declineCall(conversation_id, call_id);
+}
+
 let spoken = language.peek();
 effect(() => {
   if (language.value !== spoken && push.peek()) untracked(() => changePushSettings({}));
@@ -172,4 +187,6 @@ onEvent((event) => {
 if (supported)
   navigator.serviceWorker.addEventListener('message', (event) => {
     if (event.data.renew) renewed.value = false;
+    if (event.data.hasCallAction) hasCallAction.value = true;
+    if (event.data.callAction) void runCallAction(event.data.callAction);
   });

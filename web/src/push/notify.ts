@@ -1,7 +1,19 @@
 // Push handling in the service worker. It can run with no tab open and has no access token, so it never
 // calls the API.
 
-import type { PushPayload, LockName } from './types.ts';
+import type { CallAction, PushPayload, LockName } from './types.ts';
+
+/**
+ * The last click on Answer or Decline, until a tab of the called account claims it. It is not passed in the URL,
+ * because a link must not be able to turn on the microphone.
+ */
+let callAction: CallAction | undefined;
+
+const callLabels = {
+  en: { answer: 'Answer', decline: 'Decline' },
+  ru: { answer: 'Ответить', decline: 'Отклонить' },
+  zh: { answer: '接听', decline: '拒绝' },
+};
 
 export function notify(worker: ServiceWorkerGlobalScope) {
   worker.addEventListener('push', (event) =>
@@ -11,7 +23,14 @@ export function notify(worker: ServiceWorkerGlobalScope) {
   );
   worker.addEventListener('notificationclick', (event) => {
     event.notification.close();
-    event.waitUntil(open(worker, routeOf(event.notification.data)));
+    const push: PushPayload = event.notification.data;
+    callAction = event.action ? { answer: event.action === 'answer', push } : undefined;
+    event.waitUntil(open(worker, routeOf(push)));
+  });
+  worker.addEventListener('message', (event) => {
+    if (!event.data.claimCallAction || !callAction) return;
+    event.source?.postMessage({ callAction });
+    callAction = undefined;
   });
   // Ask open tabs to register the new subscription. If none is open, the next page load registers it.
   worker.addEventListener('pushsubscriptionchange', (event) =>
@@ -36,8 +55,8 @@ async function pushed({ registration }: ServiceWorkerGlobalScope, push: PushPayl
   if ((before?.seq ?? 0) > seq) return; // A newer push has already been shown.
   // Only installed apps have a badge. The server does not count secret messages.
   if (tag !== 'm') void navigator.setAppBadge?.(badge).catch(() => {});
-  if (type !== 'show' && !(mustShow && body)) return there?.close();
-  const silent = type !== 'show' || Boolean(push.silent);
+  if (type === 'retract' && !(mustShow && body)) return there?.close();
+  const silent = type === 'retract' || Boolean(push.silent);
   // Duplicates are silent. Security alerts and secret messages always sound, because distinct ones look identical.
   const renotify =
     !silent && (tag.startsWith('s:') || tag === 'm' || before?.seq !== push.seq || before?.body !== body);
@@ -48,6 +67,11 @@ async function pushed({ registration }: ServiceWorkerGlobalScope, push: PushPayl
     icon: '/art/icon-192.png',
     renotify,
     silent,
+    ...(type === 'ring' && {
+      renotify: before?.call_id !== push.call_id,
+      requireInteraction: true,
+      actions: Object.entries(callLabels[push.language ?? 'en']).map(([action, title]) => ({ action, title })),
+    }),
   } as NotificationOptions);
 }
 
@@ -62,14 +86,17 @@ function routeOf({ conversation_id, seq, post, tag, user_id }: PushPayload) {
   if (tag === 's:case') return '#/settings/help';
   if (tag === 's:export' || tag === 's:download') return '#/settings/terms';
   if (tag.startsWith('s:')) return '#/settings/security';
+  if (tag.startsWith('call:')) return `#/c/${conversation_id}`;
   if (post) return `#/t/${conversation_id}/${post}`;
   return seq ? `#/c/${conversation_id}/${seq}` : '#/t/activity';
 }
 
-/** open shows a route in the most recently used tab, or in a new one. */
+/** open shows a route in the most recently used tab, or in a new one. Declining a call leaves the tab as it is. */
 async function open(worker: ServiceWorkerGlobalScope, to: string) {
   const [page] = await pages(worker);
   if (!page) return worker.clients.openWindow(`/${to}`);
+  if (callAction) page.postMessage({ hasCallAction: true });
+  if (callAction?.answer === false) return;
   page.postMessage({ to });
   return page.focus();
 }

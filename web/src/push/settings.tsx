@@ -2,8 +2,8 @@
 
 import { batch, useSignal } from '@preact/signals';
 import { ServiceSwitches } from '../service/switches.tsx';
-import { connected, ApiError } from '../api/socket.ts';
-import type { ConversationType, PersonNoticeKind, PushSettings, PushSettingsPreview } from '../api/types.gen.ts';
+import { connected, KithError } from '../api/socket.ts';
+import type { ConversationType, PersonNoticeKind, PushSettings, PushSettingsPreview } from '@kith/sdk/types';
 import { Icon, Logo } from '../ui/icons.tsx';
 import { Select, Radio, Rows, Switch } from '../ui/rows.tsx';
 import { consents } from '../legal/consent-state.ts';
@@ -92,7 +92,11 @@ function BrowserSwitch() {
       failure.value = '';
     });
     await (to ? turnOn(consent!.version, consent!.given) : turnOff()).catch((no) => {
-      failure.value = !(no instanceof ApiError) ? strings.noService : no.passing ? strings.needsConnection : no.message;
+      failure.value = !(no instanceof KithError)
+        ? strings.noService
+        : no.retryable
+          ? strings.needsConnection
+          : no.message;
     });
     busy.value = false;
   };

@@ -1,6 +1,6 @@
 /** PushPayload is the server's PushNotification. No method returns it, so it is not among the generated types. */
 export interface PushPayload {
-  type: 'show' | 'retract';
+  type: 'show' | 'ring' | 'retract';
   tag: string;
   conversation_id: number;
   seq?: number;
@@ -10,6 +10,16 @@ export interface PushPayload {
   body?: string;
   badge?: number;
   silent?: boolean;
+  call_id?: number;
+  video?: boolean;
+  expires_at?: number;
+  language?: 'en' | 'ru' | 'zh';
+}
+
+/** A CallAction is a click on a button of an incoming call's notification. */
+export interface CallAction {
+  answer: boolean;
+  push: PushPayload;
 }
 
 /**

@@ -1,6 +1,6 @@
 // The decision forms of rights requests and legal cases.
 
-import type { CaseDecisionOutcome, HoldScope, ProfileCorrection } from '../api/types.gen.ts';
+import type { CaseDecisionOutcome, HoldScope, ProfileCorrection } from '@kith/sdk/types';
 import { joinLabels } from '../cases/labels.ts';
 import type { OutcomeDetailsProps, OutcomeFieldsProps } from '../cases/types.ts';
 import { Switch } from '../ui/rows.tsx';

@@ -1,7 +1,7 @@
 // The staff page for entering a user's letter or a legal order.
 
 import { useSignal } from '@preact/signals';
-import type { OpenCaseRequest } from '../api/types.gen.ts';
+import type { OpenCaseRequest } from '@kith/sdk/types';
 import { findUser } from '../cases/find-user.ts';
 import { TextArea, useCommand } from '../cases/forms.tsx';
 import { navigate, toStaff } from '../route.ts';

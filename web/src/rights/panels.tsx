@@ -1,7 +1,7 @@
 // The parts of a reviewer's case view that show a rights request and the case's data copies.
 
 import { useEffect } from 'preact/hooks';
-import type { DataCopy } from '../api/types.gen.ts';
+import type { DataCopy } from '@kith/sdk/types';
 import { joinLabels, label } from '../cases/labels.ts';
 import type { CasePanelProps } from '../cases/types.ts';
 import { formatBytes, formatDateTime } from '../i18n/all.ts';

@@ -2,8 +2,8 @@
 // the chat list.
 
 import { useSignal } from '@preact/signals';
-import { call, connected, type ApiError } from '../api/socket.ts';
-import type { GetRoomResponse } from '../api/types.gen.ts';
+import { call, connected, type KithError } from '../api/socket.ts';
+import type { GetRoomResponse } from '@kith/sdk/types';
 import { usePages } from '../groups/pagination.ts';
 import { Avatar } from '../ui/avatar.tsx';
 import { closeSheet, Sheet } from '../ui/sheet.tsx';
@@ -29,7 +29,7 @@ export function NewRoom() {
       closeSheet();
       navigate(toChat(conversation_id, 'room'));
     } catch (no) {
-      refused.value = (no as ApiError).message;
+      refused.value = (no as KithError).message;
       busy.value = false;
     }
   };

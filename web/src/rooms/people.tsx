@@ -3,7 +3,7 @@
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import { call } from '../api/socket.ts';
-import type { Content, RoomStatus } from '../api/types.gen.ts';
+import type { Content, RoomStatus } from '@kith/sdk/types';
 import { Copy, linkTo } from '../groups/link.tsx';
 import { PersonAvatar } from '../ui/avatar.tsx';
 import { report } from '../cases/open.ts';

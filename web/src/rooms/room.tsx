@@ -2,7 +2,7 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect, useLayoutEffect, useMemo, useRef } from 'preact/hooks';
-import { call, type ApiError } from '../api/socket.ts';
+import { call, type KithError } from '../api/socket.ts';
 import { Avatar, hue, PersonAvatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { closeSheet, openSheet } from '../ui/sheet.tsx';
@@ -272,8 +272,8 @@ function RoomComposer({ visit }: { visit: RoomSession }) {
     if (!ready) return;
     const text = asText(parseMarkdown(draft.value));
     draft.value = { text: '' };
-    call('Rooms.Send', { conversation_id, content: { text } }).catch((no: ApiError) => {
-      lastError.value = no.code === 'lost' ? t.offline : no.message;
+    call('Rooms.Send', { conversation_id, content: { text } }).catch((no: KithError) => {
+      lastError.value = no.code === 'offline' ? t.offline : no.message;
       draft.value = { text: `${ready} ${draft.value.text}`.trim() };
     });
   };

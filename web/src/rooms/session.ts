@@ -2,8 +2,8 @@
 // outbox.
 
 import { signal, type Signal } from '@preact/signals';
-import { call, socket, type ApiError } from '../api/socket.ts';
-import type { GetRoomResponse, RoomMessage } from '../api/types.gen.ts';
+import { call, socket, type KithError } from '../api/socket.ts';
+import type { GetRoomResponse, RoomMessage } from '@kith/sdk/types';
 import { onEvent } from '../store/sync.ts';
 
 /** A Line is a message or, if `said` is missing, a marker for a lost connection. */
@@ -59,7 +59,7 @@ export function enterRoom({ conversation_id, about, lines, inside, out, stirred 
       about.value = now;
       stirred.value++;
     });
-  const refused = (no: ApiError) => {
+  const refused = (no: KithError) => {
     out.value =
       no.code === 'denied'
         ? { why: 'denied', sentence: no.message }
@@ -67,7 +67,7 @@ export function enterRoom({ conversation_id, about, lines, inside, out, stirred 
   };
   const deaf = onEvent((event) => {
     if (event.conversation !== conversation_id) return;
-    if (event.type === 'RoomMessage') add(event.at, event.body);
+    if (event.type === 'RoomMessage' && !event.body.content?.custom?.quiet) add(event.at, event.body);
     if (event.type === 'RoomChanged') learn({ room: event.body.room });
     if (event.type === 'RoomOccupancy') learn({ people: event.body.people });
     if (event.type === 'RoomStatusChanged')
@@ -81,8 +81,8 @@ export function enterRoom({ conversation_id, about, lines, inside, out, stirred 
   subscription.on('subscribed', () => {
     if (about.value && (!lines.value.length || lines.value.at(-1)!.said)) add(Date.now());
     inside.value = true;
-    ask().catch((no: ApiError) => {
-      if (!no.passing || !about.value) refused(no);
+    ask().catch((no: KithError) => {
+      if (!no.retryable || !about.value) refused(no);
     });
   });
   subscription.on('unsubscribed', ({ code }) => {

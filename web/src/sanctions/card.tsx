@@ -2,7 +2,7 @@
 
 import { useSignal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
-import type { Sanction } from '../api/types.gen.ts';
+import type { Sanction } from '@kith/sdk/types';
 import { TextArea, useCommand } from '../cases/forms.tsx';
 import { joinLabels, label } from '../cases/labels.ts';
 import { strings as common } from '../cases/strings.ts';

@@ -1,6 +1,6 @@
 // The decision form for the outcome SANCTION.
 
-import type { Case, CaseDecision, CaseReason, SanctionKind } from '../api/types.gen.ts';
+import type { Case, CaseDecision, CaseReason, SanctionKind } from '@kith/sdk/types';
 import { joinLabels, label } from '../cases/labels.ts';
 import { strings as common } from '../cases/strings.ts';
 import type { OutcomeDetailsProps, OutcomeFieldsProps } from '../cases/types.ts';

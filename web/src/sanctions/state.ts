@@ -1,4 +1,4 @@
-import type { Sanction } from '../api/types.gen.ts';
+import type { Sanction } from '@kith/sdk/types';
 import { userResource } from '../store/resource.ts';
 
 /** ownSanctions is the first page of the user's sanctions, which starts with the active ones. */

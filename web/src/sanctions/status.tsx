@@ -2,7 +2,7 @@
 
 import { useEffect } from 'preact/hooks';
 import { closeCode } from '../api/socket.ts';
-import type { Sanction } from '../api/types.gen.ts';
+import type { Sanction } from '@kith/sdk/types';
 import { request, usePolling } from '../cases/api.ts';
 import { FormError } from '../cases/forms.tsx';
 import { Help } from '../cases/help.tsx';

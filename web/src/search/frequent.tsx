@@ -3,7 +3,7 @@
 import { signal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { call, connected } from '../api/socket.ts';
-import type { FrequentResponse } from '../api/types.gen.ts';
+import type { FrequentResponse } from '@kith/sdk/types';
 import { rovingTabIndex } from '../ui/keyboard.ts';
 import { PersonAvatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';

@@ -1,7 +1,7 @@
 // Pure functions for invalidating and highlighting message search results.
 
-import type { FoundMessage } from '../api/types.gen.ts';
-import { hides } from '../store/log.ts';
+import type { FoundMessage } from '@kith/sdk/types';
+import { hides } from '@kith/sdk/log';
 import type { SyncEvent } from '../store/sync.ts';
 
 export const keyOf = (hit: FoundMessage) => `${hit.conversation_id} ${hit.seq} ${hit.comment ?? 0}`;

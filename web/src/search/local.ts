@@ -2,8 +2,8 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import type { Content, FoundMessage, FoundWord } from '../api/types.gen.ts';
-import type { SearchHit } from '../encryption/engine/api.ts';
+import type { Content, FoundMessage, FoundWord } from '@kith/sdk/types';
+import type { SearchHit } from '@kith/sdk/encryption/engine/api';
 import { hasEncryptedChats } from '../encryption/entry.tsx';
 import { deviceState, engine } from '../encryption/state.ts';
 import { captionOf, itemsOf } from '../files/content.ts';
@@ -11,7 +11,7 @@ import { debounceMs } from '../i18n/search.ts';
 import { findLinks } from '../messages/links.ts';
 import { maskSpoilers } from '../messages/spans.ts';
 import { isEncrypted } from '../store/encrypted.ts';
-import type { Message } from '../store/log.ts';
+import type { Message } from '@kith/sdk/log';
 import { onEvent } from '../store/sync.ts';
 import { serverNow } from '../store/time.ts';
 import { removes } from './hits.ts';

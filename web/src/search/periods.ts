@@ -1,6 +1,6 @@
 // Date ranges for the search filter: the last week, the last month or a calendar year.
 
-import type { SearchFilter } from '../api/types.gen.ts';
+import type { SearchFilter } from '@kith/sdk/types';
 
 const day = 86_400_000;
 const lately: Record<string, number> = { week: 7 * day, month: 30 * day };

@@ -4,7 +4,7 @@ import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import { connected } from '../api/socket.ts';
 import { isSpambot, SpambotRow } from '../sanctions/spambot.tsx';
 import { throttled } from '../api/throttle.ts';
-import type { FoundConversation, FoundMessage } from '../api/types.gen.ts';
+import type { FoundConversation, FoundMessage } from '@kith/sdk/types';
 import { directWith } from '../dialogs/direct.ts';
 import { authorOf, titleOf } from '../dialogs/list.tsx';
 import { ChatAvatar, GroupAvatar, PersonAvatar } from '../ui/avatar.tsx';

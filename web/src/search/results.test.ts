@@ -1,6 +1,6 @@
 import { signal } from '@preact/signals';
 import { expect, test, vi } from 'vitest';
-import type { FoundMessage } from '../api/types.gen.ts';
+import type { FoundMessage } from '@kith/sdk/types';
 
 let comments = [1, 2, 3];
 const call = vi.fn(async (method: string, { cursor }: { cursor: string }) => {

@@ -1,9 +1,9 @@
 // Runs server-side searches. Results are kept in memory and never persisted.
 
 import { computed, effect, signal } from '@preact/signals';
-import { call, connected, type ApiError } from '../api/socket.ts';
+import { call, connected, type KithError } from '../api/socket.ts';
 import { throttled } from '../api/throttle.ts';
-import type { FoundConversation, FoundMessage, SearchMessagesResponse, SearchFilter } from '../api/types.gen.ts';
+import type { FoundConversation, FoundMessage, SearchMessagesResponse, SearchFilter } from '@kith/sdk/types';
 import { isEncrypted } from '../store/encrypted.ts';
 import { dialog, replacePeople } from '../store/state.ts';
 import { onEvent, type SyncEvent } from '../store/sync.ts';
@@ -126,7 +126,7 @@ class Search {
       .finally(() => {
         took = performance.now() - began;
       })
-      .catch(async (no: ApiError) => {
+      .catch(async (no: KithError) => {
         if (no.code === 'exhausted') await new Promise<void>((resolve) => throttled(resolve));
         if (no.code !== 'exhausted' || current !== this) throw no;
         return this.patiently(ask);
@@ -136,7 +136,7 @@ class Search {
   private async show(ask: () => Promise<Results>, adds = false) {
     busy.value = true;
     const got = await this.patiently(ask).catch(
-      (no: ApiError): Results => ({
+      (no: KithError): Results => ({
         hits: [],
         people: [],
         conversations: [],
@@ -159,7 +159,7 @@ async function namesFor(words = ''): Promise<Pick<Results, 'people' | 'conversat
     words && pages < enough.pages && people.length + conversations.length < enough.names;
     pages++
   ) {
-    const page = await call('Search.Names', { words, cursor }).catch((no: ApiError) => {
+    const page = await call('Search.Names', { words, cursor }).catch((no: KithError) => {
       if (no.code !== 'exhausted') throw no;
       return call('Search.Names', { words: `${words} ${words}`, cursor }); // A two-word query skips the rate-limited username lookup.
     });

@@ -2,7 +2,7 @@
 // It is never persisted.
 
 import { batch, computed, signal } from '@preact/signals';
-import type { SearchFilterKind } from '../api/types.gen.ts';
+import type { SearchFilterKind } from '@kith/sdk/types';
 import { navigate } from '../route.ts';
 
 /** Filters narrows a message search. */

@@ -3,7 +3,7 @@
 import { useSignal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
-import type { ServiceAudience, ServiceMessage, ServiceMessageCategory } from '../api/types.gen.ts';
+import type { ServiceAudience, ServiceMessage, ServiceMessageCategory } from '@kith/sdk/types';
 import { errorText, request } from '../cases/api.ts';
 import { FormError, TextArea } from '../cases/forms.tsx';
 import { formatDateTime, formatNumber } from '../i18n/index.ts';

@@ -1,7 +1,7 @@
 // Opening an incident case, and writing and reviewing its notice.
 
 import { useSignal } from '@preact/signals';
-import type { CaseDecision, IncidentNotice, ServiceAudience } from '../api/types.gen.ts';
+import type { CaseDecision, IncidentNotice, ServiceAudience } from '@kith/sdk/types';
 import { TextArea, useCommand } from '../cases/forms.tsx';
 import type { OutcomeDetailsProps, OutcomeFieldsProps } from '../cases/types.ts';
 import { language, languages } from '../i18n/index.ts';

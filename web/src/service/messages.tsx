@@ -3,7 +3,7 @@
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import type { Reply, Request } from '../api/socket.ts';
-import type { ServiceMessage, ServiceMessageCategory } from '../api/types.gen.ts';
+import type { ServiceMessage, ServiceMessageCategory } from '@kith/sdk/types';
 import { errorText, pollInterval, request } from '../cases/api.ts';
 import { FormError, TextArea, useCommand } from '../cases/forms.tsx';
 import { staffRoles } from '../cases/state.ts';

@@ -3,7 +3,7 @@
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { connected } from '../api/socket.ts';
-import type { SecurityNotice } from '../api/types.gen.ts';
+import type { SecurityNotice } from '@kith/sdk/types';
 import { request } from '../cases/api.ts';
 import { HelpRow } from '../cases/forms.tsx';
 import { formatDateTime } from '../i18n/index.ts';

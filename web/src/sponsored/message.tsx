@@ -4,7 +4,7 @@ import { signal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import { httpCall } from '../api/http.ts';
 import { connected } from '../api/socket.ts';
-import type { RecordSponsoredRequestAction, SponsoredMessage } from '../api/types.gen.ts';
+import type { RecordSponsoredRequestAction, SponsoredMessage } from '@kith/sdk/types';
 import { t } from '../i18n/index.ts';
 import { hostOf } from '../messages/spans.ts';
 import { premium } from '../premium/state.ts';

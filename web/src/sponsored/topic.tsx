@@ -3,7 +3,7 @@
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { call, connected } from '../api/socket.ts';
-import type { ChannelTopicTopic, GetChannelTopicResponse } from '../api/types.gen.ts';
+import type { ChannelTopicTopic, GetChannelTopicResponse } from '@kith/sdk/types';
 import { formatNumber } from '../i18n/index.ts';
 import { enqueue } from '../store/outbox.ts';
 import { languageName } from '../translate/strings.ts';

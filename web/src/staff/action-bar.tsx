@@ -2,7 +2,7 @@
 
 import { useSignal } from '@preact/signals';
 import { useLayoutEffect, useRef } from 'preact/hooks';
-import type { Case, CaseDecision } from '../api/types.gen.ts';
+import type { Case, CaseDecision } from '@kith/sdk/types';
 import { TextArea, useCommand } from '../cases/forms.tsx';
 import { t } from '../i18n/all.ts';
 import type { Action, ActionResult } from './actions.ts';

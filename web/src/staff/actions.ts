@@ -1,6 +1,6 @@
 // The actions that a reviewer can take in a case.
 
-import type { Case, CaseDecision, CaseDecisionOutcome, StaffMemberRole } from '../api/types.gen.ts';
+import type { Case, CaseDecision, CaseDecisionOutcome, StaffMemberRole } from '@kith/sdk/types';
 import type { LoadedCase } from '../cases/api.ts';
 import type { useCommand } from '../cases/forms.tsx';
 import { label } from '../cases/labels.ts';

@@ -3,7 +3,7 @@
 
 import { signal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
-import type { StaffMemberRole } from '../api/types.gen.ts';
+import type { StaffMemberRole } from '@kith/sdk/types';
 import { SecondFactorRequired } from '../audit/team.tsx';
 import { staffRoles } from '../cases/state.ts';
 import { t } from '../i18n/all.ts';

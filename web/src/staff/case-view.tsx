@@ -1,8 +1,8 @@
 // A case as its reviewer sees it.
 
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
-import { call, type ApiError } from '../api/socket.ts';
-import type { Case } from '../api/types.gen.ts';
+import { call, type KithError } from '../api/socket.ts';
+import type { Case } from '@kith/sdk/types';
 import { errorText, type LoadedCase } from '../cases/api.ts';
 import { formatCaseTime, joinLabels, label } from '../cases/labels.ts';
 import { strings as common } from '../cases/strings.ts';
@@ -175,7 +175,7 @@ const Notice = ({ text }: { text: string }) => (
   </div>
 );
 
-const Unavailable = ({ error }: { error: ApiError }) => (
+const Unavailable = ({ error }: { error: KithError }) => (
   <div class="nothing grow pad" role="status">
     <Icon name={error.reason === 'case_closed' ? 'verified' : 'warn'} />
     <p class="soft form-error">{error.reason === 'case_closed' ? strings.closed : errorText(error)}</p>

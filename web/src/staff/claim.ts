@@ -2,8 +2,8 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
-import { call, type ApiError } from '../api/socket.ts';
-import type { QueuedCase } from '../api/types.gen.ts';
+import { call, type KithError } from '../api/socket.ts';
+import type { QueuedCase } from '@kith/sdk/types';
 import { fetchCase, usePolling, type LoadedCase } from '../cases/api.ts';
 import { me } from '../store/state.ts';
 import { serverNow } from '../store/time.ts';
@@ -31,7 +31,7 @@ export const isClaimedByOther = ({ id, claimed_until = 0 }: Pick<QueuedCase, 'id
 /** useClaimedCase returns a case and keeps it up to date. `loaded` is null after a permanent `error`. */
 export function useClaimedCase(id: number) {
   const claimedAt = useRef(0);
-  const error = useSignal<ApiError | undefined>(undefined);
+  const error = useSignal<KithError | undefined>(undefined);
   const [loaded, reload] = useQuery<LoadedCase>(
     async (last) => {
       try {
@@ -43,8 +43,8 @@ export function useClaimedCase(id: number) {
         if (next.case.assignee === me.value) ownClaims.set(id, next.case.claimed_until);
         return next;
       } catch (e) {
-        if (last && (e as ApiError).reason === 'case_claim_required') return last; // Idle: the next input renews the claim.
-        error.value = e as ApiError;
+        if (last && (e as KithError).reason === 'case_claim_required') return last; // Idle: the next input renews the claim.
+        error.value = e as KithError;
         throw e;
       }
     },

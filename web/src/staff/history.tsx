@@ -1,7 +1,7 @@
 // The evidence and history of a case, shown as a chat.
 
 import { useSignal } from '@preact/signals';
-import type { CaseEntry } from '../api/types.gen.ts';
+import type { CaseEntry } from '@kith/sdk/types';
 import type { LoadedCase } from '../cases/api.ts';
 import { CaseBubble } from '../cases/bubble.tsx';
 import { EvidenceContent } from '../cases/evidence.tsx';

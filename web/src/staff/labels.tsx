@@ -1,4 +1,4 @@
-import type { QueuedCase } from '../api/types.gen.ts';
+import type { QueuedCase } from '@kith/sdk/types';
 import { formatCaseTime, label } from '../cases/labels.ts';
 import { strings as common } from '../cases/strings.ts';
 import { formatRelative } from '../i18n/index.ts';

@@ -3,7 +3,7 @@
 import type { ComponentType } from 'preact';
 import { notifyForm } from '../service/incidents.tsx';
 import { CorrectAgeFields, EraseUnderageFields, RestoreAccessFields } from '../account-cases/forms.tsx';
-import type { Case, CaseDecision, CaseDecisionOutcome } from '../api/types.gen.ts';
+import type { Case, CaseDecision, CaseDecisionOutcome } from '@kith/sdk/types';
 import { sanctionForm } from '../sanctions/decision.tsx';
 import type { OutcomeDetailsProps, OutcomeFieldsProps } from '../cases/types.ts';
 import * as rights from '../rights/decisions.tsx';

@@ -4,7 +4,7 @@ import { useSignal } from '@preact/signals';
 import type { RefObject } from 'preact';
 import { useEffect, useImperativeHandle } from 'preact/hooks';
 import { call } from '../api/socket.ts';
-import type { ListCasesRequest, QueuedCase } from '../api/types.gen.ts';
+import type { ListCasesRequest, QueuedCase } from '@kith/sdk/types';
 import { pollInterval, usePolling } from '../cases/api.ts';
 import { joinLabels, kindIcon, label } from '../cases/labels.ts';
 import { strings as common } from '../cases/strings.ts';

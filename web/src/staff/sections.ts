@@ -4,7 +4,7 @@ import type { ComponentType } from 'preact';
 import { NewIncident } from '../service/incidents.tsx';
 import { ServiceMessages } from '../service/messages.tsx';
 import { strings as service } from '../service/strings.ts';
-import type { StaffMemberRole } from '../api/types.gen.ts';
+import type { StaffMemberRole } from '@kith/sdk/types';
 import { newCaseSection } from '../rights/new-case.tsx';
 import { AuditLog } from '../audit/log.tsx';
 import { strings as audit } from '../audit/strings.ts';

@@ -3,8 +3,8 @@
 import { useSignal } from '@preact/signals';
 import { useRef } from 'preact/hooks';
 import { randomId } from '../api/session.ts';
-import { connected, type ApiError } from '../api/socket.ts';
-import type { StickerPack } from '../api/types.gen.ts';
+import { connected, type KithError } from '../api/socket.ts';
+import type { StickerPack } from '@kith/sdk/types';
 import { useObjectUrl } from '../files/common.tsx';
 import { openFilePicker } from '../files/picker.ts';
 import { enqueueWithFiles, type AddFile } from '../files/send.ts';
@@ -60,7 +60,7 @@ export function PackEditor({ pack, done }: { pack: StickerPack; done: (id: strin
       const id = await savePack(pack.pack_id, title.value, items.value);
       if (form.current) done(id);
     } catch (error) {
-      [busy.value, errors.value] = ['', [(error as ApiError).message]];
+      [busy.value, errors.value] = ['', [(error as KithError).message]];
     }
   };
 

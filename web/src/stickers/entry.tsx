@@ -1,6 +1,6 @@
 // Entry points for stickers. Only this file is in the initial bundle.
 
-import type { Content, FilePlace, Sticker } from '../api/types.gen.ts';
+import type { Content, FilePlace, Sticker } from '@kith/sdk/types';
 import { isHosted } from '../files/content.ts';
 import { t } from '../i18n/index.ts';
 import { Icon } from '../ui/icons.tsx';

@@ -2,7 +2,7 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
-import type { FilePlace, Sticker } from '../api/types.gen.ts';
+import type { FilePlace, Sticker } from '@kith/sdk/types';
 import { isFinal, useFile } from '../files/fetch.ts';
 import { previewText } from '../messages/preview.ts';
 import { Icon } from '../ui/icons.tsx';

@@ -2,7 +2,7 @@
 
 import { useEffect } from 'preact/hooks';
 import { connected } from '../api/socket.ts';
-import type { StickerPack } from '../api/types.gen.ts';
+import type { StickerPack } from '@kith/sdk/types';
 import { Copy } from '../groups/link.tsx';
 import { t } from '../i18n/all.ts';
 import { enqueue } from '../store/outbox.ts';

@@ -1,7 +1,7 @@
 // The sticker picker: recent stickers, followed by every installed pack.
 
 import { connected } from '../api/socket.ts';
-import type { Sticker, StickerPack } from '../api/types.gen.ts';
+import type { Sticker, StickerPack } from '@kith/sdk/types';
 import { t } from '../i18n/all.ts';
 import { isEncrypted } from '../store/encrypted.ts';
 import { Icon } from '../ui/icons.tsx';

@@ -2,10 +2,10 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { call, connected, type ApiError } from '../api/socket.ts';
-import type { GetStickerPackResponse, ListStickersResponse, Sticker, StickerPack } from '../api/types.gen.ts';
+import { call, connected, type KithError } from '../api/socket.ts';
+import type { GetStickerPackResponse, ListStickersResponse, Sticker, StickerPack } from '@kith/sdk/types';
 import { takeReply } from '../files/send.ts';
-import { lastSeq } from '../store/log.ts';
+import { lastSeq } from '@kith/sdk/log';
 import { enqueue } from '../store/outbox.ts';
 import { userResource } from '../store/resource.ts';
 import { log } from '../store/state.ts';
@@ -38,8 +38,8 @@ export function usePack(pack_id: string, wanted = true) {
         fetched.set(pack_id, reply.pack!);
         state.value = { ...reply, fresh: true };
       },
-      (error: ApiError) => {
-        if (!error.passing) fetched.delete(pack_id);
+      (error: KithError) => {
+        if (!error.retryable) fetched.delete(pack_id);
         state.value = { pack: fetched.get(pack_id), error: error.message };
       },
     );
@@ -52,6 +52,6 @@ export function sendSticker(conversation_id: number, sticker: Sticker) {
   void enqueue(
     'Messages.Send',
     { conversation_id, content: { sticker }, reply: takeReply(conversation_id) },
-    { since: lastSeq(log(conversation_id).value) ?? 0 },
+    { afterSeq: lastSeq(log(conversation_id).value) ?? 0 },
   );
 }

@@ -4,24 +4,30 @@ import { expect, it, vi } from 'vitest';
 const connected = signal(false);
 let lossy = true;
 const happened: string[] = [];
-vi.doMock('../api/socket.ts', () => ({
-  connected,
-  ApiError: Error,
-  async call(_: string, { request_id, question }: { request_id: string; question?: string }) {
-    if (request_id.startsWith('lost') && lossy) {
-      connected.value = false;
-      throw { passing: true };
-    }
-    if (question) throw new Error('no polls here');
-    happened.push(request_id);
-    await new Promise((resolve) => setTimeout(resolve));
-    happened.push(request_id.toUpperCase());
-  },
+vi.doMock('@kith/sdk/connection', () => ({
+  createConnection: () => ({
+    connected,
+    async call(_: string, { request_id, question }: { request_id: string; question?: string }) {
+      if (request_id.startsWith('lost') && lossy) {
+        connected.value = false;
+        throw { retryable: true };
+      }
+      if (question) throw new Error('no polls here');
+      happened.push(request_id);
+      await new Promise((resolve) => setTimeout(resolve));
+      happened.push(request_id.toUpperCase());
+    },
+  }),
 }));
 const kept = new Map<string, unknown>();
 const save = vi.fn((key: string, value: unknown) => kept.set(key, value));
-vi.doMock('./persist.ts', () => ({ save, load: async (key: string) => new Map([...kept].filter(([k]) => k === key)) }));
-const { resend, flush, outbox, enqueue, markFailed } = await import('./outbox.ts');
+vi.doMock('./persist.ts', () => ({
+  beforeErase: new Set(),
+  autosave() {},
+  save,
+  load: async (key: string) => new Map([...kept].filter(([k]) => k.startsWith(key) && kept.get(k))),
+}));
+const { resend, restore, flush, outbox, enqueue, markFailed } = await import('./outbox.ts');
 
 /** afterACut has a small letter for each call that leaves, and a capital for its reply. */
 async function afterACut(...actions: [string, object][]) {
@@ -66,7 +72,7 @@ it('writes what leaves at once only once', async () => {
 
 it('keeps a poll that is refused', async () => {
   await expect(afterACut(['Polls.Create', { conversation_id: 1, question: 'When?' }])).rejects.toThrow();
-  expect(outbox.value).toMatchObject([{ refused: 'no polls here' }]);
+  expect(outbox.value).toMatchObject([{ error: { message: 'no polls here' } }]);
 });
 
 it('keeps the text of a message from an earlier visit that cannot be scheduled any more', () => {
@@ -75,7 +81,13 @@ it('keeps the text of a message from an earlier visit that cannot be scheduled a
   ];
   markFailed(outbox.value[0]!, new Error('too late') as never);
   expect(outbox.value).toEqual([
-    { id: 'late', method: 'Messages.Send', at: 1, request: { conversation_id: 1, content: {} }, refused: 'too late' },
+    {
+      id: 'late',
+      method: 'Messages.Send',
+      at: 1,
+      request: { conversation_id: 1, content: {} },
+      error: { message: 'too late' },
+    },
   ]);
 });
 
@@ -115,4 +127,20 @@ it('does not repeat what the server may have forgotten, unless it protects someb
   expect([...kept.keys()].filter((key) => key.startsWith('undone:')).sort()).toEqual(
     ['Consents.Withdraw', 'Groups.Remove', 'Privacy.Unblock'].map((method) => `undone:lost ${method}`),
   );
+});
+
+it('restores an outbox in the format from before the SDK', async () => {
+  kept.clear();
+  [outbox.value, connected.value] = [[], false];
+  const legacy = [{ since: 0, held: true }, { left: 5 }, { refused: 'no' }, { refused: 'maybe', doubtful: true }];
+  for (const [at, fields] of legacy.entries())
+    kept.set(`outbox:${at}`, { id: `${at}`, method: 'Messages.Send', request: {}, at, ...fields });
+  await restore();
+  expect(outbox.value).toMatchObject([
+    { afterSeq: 0, held: true },
+    { sentAt: 5 },
+    { error: { message: 'no' } },
+    { error: { code: 'expired', message: 'maybe' } },
+  ]);
+  expect([...kept.values()]).toEqual(outbox.value);
 });

@@ -1,6 +1,6 @@
 // Presents the messages and polls in the outbox as pending messages.
 
-import type { Content } from '../api/types.gen.ts';
+import type { Content } from '@kith/sdk/types';
 import { outbox, type OutboxItem } from './outbox.ts';
 
 const is = <M extends OutboxItem['method']>(sending: OutboxItem, method: M): sending is OutboxItem<M> =>

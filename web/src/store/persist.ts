@@ -1,12 +1,12 @@
 // Persists client state in IndexedDB for offline use. If storage is unavailable, state lasts only until
 // the page closes.
 
+import { indexedDbStorage, type IndexedDbStorage } from '@kith/sdk/indexeddb';
 import { effect } from '@preact/signals';
 
-type Database = IDBDatabase | undefined;
-let begun: (opened: Promise<Database>) => void;
-let db = new Promise<Database>((resolve) => {
-  begun = resolve;
+let onOpen: (storage: IndexedDbStorage) => void;
+let db = new Promise<IndexedDbStorage | undefined>((resolve) => {
+  onOpen = resolve;
 }); // Reads and writes wait until a user signs in.
 let name = '';
 const memory = new Map<string, unknown>(); // Fallback for rows that could not be persisted.
@@ -18,46 +18,28 @@ export const storageKey = () => name;
 export function openDatabase(tenant: string, user: string) {
   name = `kith/${tenant}/${user}`;
   memory.clear();
-  const next = new Promise<Database>((resolve) => {
-    try {
-      const request = indexedDB.open(name, 1);
-      request.onupgradeneeded = () => request.result.createObjectStore('rows');
-      request.onsuccess = () => {
-        request.result.onversionchange = () => {
-          request.result.close();
-        }; // Close, so that another tab can delete the database.
-        resolve(request.result);
-      };
-      request.onerror = () => resolve(undefined);
-    } catch {
-      resolve(undefined);
-    }
-  });
-  begun(next);
-  db = next;
+  const storage = indexedDbStorage(name);
+  onOpen(storage);
+  db = Promise.resolve(storage);
 }
-
-const from = (beginning: string) => IDBKeyRange.bound(beginning, `${beginning}\uffff`);
 
 /** load returns all rows whose keys have the given prefix. */
-export async function load<T>(beginning: string): Promise<Map<string, T>> {
-  const rows = await run('readonly', (store) => {
-    const range = from(beginning);
-    return Promise.all([done(store.getAllKeys(range)), done(store.getAll(range))]);
-  });
-  if (!rows) return new Map([...memory].filter(([key]) => key.startsWith(beginning)) as [string, T][]);
-  const [keys, values] = rows;
-  return new Map(keys.map((key, i) => [String(key), values[i] as T]));
+export async function load<T>(prefix: string): Promise<Map<string, T>> {
+  const rows = await (await db)?.read(prefix).catch(() => undefined);
+  return (rows ?? new Map([...memory].filter(([key]) => key.startsWith(prefix)))) as Map<string, T>;
 }
+
+/** tryWrite reports whether it stored the rows. Storage can be blocked, full or evicted. */
+const tryWrite = async (rows: (readonly [string, unknown])[]) =>
+  (await db)?.write(rows).then(
+    () => true,
+    () => false,
+  );
 
 /** save writes a row, or deletes it if `value` is undefined. */
 export async function save(key: string, value: unknown): Promise<void> {
-  const there = await run('readwrite', async (store) => {
-    await (value === undefined ? done(store.delete(key)) : done(store.put(value, key)));
-    return true;
-  });
-  if (!there && value !== undefined) memory.set(key, value);
-  else memory.delete(key);
+  if ((await tryWrite([[key, value]])) || value === undefined) memory.delete(key);
+  else memory.set(key, value);
 }
 
 /**
@@ -97,13 +79,9 @@ export async function erase() {
 /** eraseCache deletes the database but keeps the saved places, which cannot be restored from the server. */
 export async function eraseCache(): Promise<void> {
   memory.clear();
-  (await db)?.close();
+  const storage = await db;
   db = Promise.resolve(undefined);
-  try {
-    await done(indexedDB.deleteDatabase(name));
-  } catch {
-    /* Storage is blocked, so there is nothing to delete. */
-  }
+  await storage?.destroy().catch(() => {}); // If storage is blocked, there is nothing to delete.
 }
 
 const followed = new Map<string, () => unknown>();
@@ -136,7 +114,7 @@ function write() {
   if (!writer || !changed.size) return;
   const rows = [...changed].map((key) => [key, followed.get(key)!()] as const);
   changed.clear();
-  void run('readwrite', (store) => Promise.all(rows.map(([key, value]) => done(store.put(value, key)))));
+  void tryWrite(rows);
 }
 
 /** True if this tab is the elected writer of autosaved state. */
@@ -150,9 +128,8 @@ export function electWriter() {
     for (const key of followed.keys()) note(key);
     await retired;
     writer = false;
-    await run('readwrite', (store) =>
-      Promise.all([...followed.keys(), from('log:'), from('mine:')].map((key) => done(store.delete(key)))),
-    );
+    const cached = [followed, await load('log:'), await load('mine:')].flatMap((rows) => [...rows.keys()]);
+    await tryWrite(cached.map((key) => [key, undefined]));
   };
   void (navigator.locks?.request(name, serve) ?? serve()); // Web Locks require HTTPS or localhost.
 }
@@ -165,22 +142,3 @@ export let retireWriter: () => void;
 const retired = new Promise<void>((resolve) => {
   retireWriter = resolve;
 });
-
-const done = <T>(request: IDBRequest<T>) =>
-  new Promise<T>((resolve, reject) => {
-    request.onsuccess = () => resolve(request.result);
-    request.onerror = () => reject(request.error);
-  });
-
-async function run<T>(mode: IDBTransactionMode, work: (rows: IDBObjectStore) => Promise<T>): Promise<T | undefined> {
-  const open = await db;
-  if (!open) return undefined;
-  try {
-    const transaction = open.transaction('rows', mode);
-    const result = work(transaction.objectStore('rows'));
-    transaction.commit(); // Commit explicitly, or a closing page could lose the write.
-    return await result;
-  } catch {
-    return undefined; // Storage is full or was evicted; callers fall back to memory.
-  }
-}

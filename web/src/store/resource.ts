@@ -2,7 +2,7 @@
 // reflect pending outbox items optimistically.
 
 import { computed, signal, type ReadonlySignal } from '@preact/signals';
-import type { Events } from '../api/types.gen.ts';
+import type { Events } from '@kith/sdk/types';
 import { call, connected, type Method, type Reply, type Request } from '../api/socket.ts';
 import { throttled } from '../api/throttle.ts';
 import { autosave, load } from './persist.ts';

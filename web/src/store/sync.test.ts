@@ -1,19 +1,22 @@
 import { expect, test, vi } from 'vitest';
 import { signal } from '@preact/signals';
-import type { Listener } from '../api/socket.ts';
-import { backOff, throttled } from '../api/throttle.ts';
-import { fromPage, type Log } from './log.ts';
+import type { Listener } from '@kith/sdk/connection';
+import { core } from '../api/core.ts';
+import { throttled } from '../api/throttle.ts';
+import { fromPage, type Log } from '@kith/sdk/log';
 import { enqueue } from './outbox.ts';
 import { dialog, log } from './state.ts';
 import { scheduleSync, startSync, trackConversation } from './sync.ts';
 
 const replies = vi.hoisted(() => ({}) as Record<string, object>);
-vi.mock('../api/socket.ts', () => ({
-  connected: signal(true),
-  connect(_: string, listener: object) {
-    replies.listener = listener;
-  },
-  call: async (method: string) => replies[method] ?? {},
+vi.mock('@kith/sdk/connection', () => ({
+  createConnection: () => ({
+    connected: signal(true),
+    connect(_: string, listener: object) {
+      replies.listener = listener;
+    },
+    call: async (method: string) => replies[method] ?? {},
+  }),
 }));
 vi.mock('../api/session.ts', () => ({ signOuts: {}, randomId: () => String(Math.random()) }));
 vi.mock('./persist.ts', () => ({
@@ -25,7 +28,6 @@ vi.mock('./persist.ts', () => ({
   save() {},
   load: async () => new Map(),
 }));
-vi.stubGlobal('self', globalThis);
 
 /** synced are the next pages of a sync. */
 const synced: object[] = [];
@@ -50,8 +52,8 @@ test('after a recovery of the server, the open chat has its messages, and a repe
   await vi.waitFor(() => expect(seqs(1)).not.toEqual([6]));
   expect.soft(seqs(1)).toEqual([6, 7, 8]);
 
-  for (const seq of [7, 9]) {
-    replies['Messages.Send'] = { seq };
+  for (const reply of [{ seq: 7 }, { seq: 9 }, { seq: 10, rewritten: true }]) {
+    replies['Messages.Send'] = reply;
     await enqueue('Messages.Send', { conversation_id: 2, content: {} });
   }
   expect(seqs(2)).toEqual([9]);
@@ -90,7 +92,7 @@ test('a flood in a chat that is not open fills neither the memory nor the line o
       asked++;
     },
   });
-  backOff();
+  core.throttle.backOff();
   for (let seq = 901; seq <= 1000; seq++) event('c:3', { type: 'MessageEdited', body: { seq } } as never);
   throttled(() => {
     before = asked;

@@ -2,8 +2,8 @@
 // provider, lists the data shared and asks for the target language.
 
 import { useSignal } from '@preact/signals';
-import { call, type ApiError } from '../api/socket.ts';
-import type { ConsentItem, Processor } from '../api/types.gen.ts';
+import { call, type KithError } from '../api/socket.ts';
+import type { ConsentItem, Processor } from '@kith/sdk/types';
 import { confirmTransfer } from '../legal/cross-border.ts';
 import { requirePremium } from '../premium/prompts.tsx';
 import { Icon } from '../ui/icons.tsx';
@@ -16,7 +16,7 @@ import { fetchOffer, chooseLanguage, targetLanguage, offer, setRequested } from 
 import { languageName, strings } from './strings.ts';
 
 /** errorMessage returns an error's message. Network errors have none, so it falls back to "no connection". */
-export const errorMessage = (no: unknown) => (no as ApiError).message || strings.noConnection;
+export const errorMessage = (no: unknown) => (no as KithError).message || strings.noConnection;
 
 /**
  * toggle shows or hides a translation or transcript. `what` is a key in `requested`. If `choose` is set,

@@ -2,8 +2,8 @@
 
 import { signal } from '@preact/signals';
 import { httpCall } from '../api/http.ts';
-import type { ApiError } from '../api/socket.ts';
-import type { TranslateResponse, TranslationCapabilitiesResponse } from '../api/types.gen.ts';
+import type { KithError } from '../api/socket.ts';
+import type { TranslateResponse, TranslationCapabilitiesResponse } from '@kith/sdk/types';
 import { load, save } from '../store/persist.ts';
 import { onEvent } from '../store/sync.ts';
 import { language } from '../i18n/index.ts';
@@ -73,7 +73,7 @@ export async function fetchResult(
           ? httpCall('Translations.Translate', { ...place, language: to, automatic }, requestTimeout)
           : httpCall('Translations.Transcribe', place, requestTimeout));
       } catch (no) {
-        if ((no as ApiError).code !== 'exhausted' || n === pauses) throw no;
+        if ((no as KithError).code !== 'exhausted' || n === pauses) throw no;
         await new Promise((resolve) => {
           setTimeout(resolve, pause);
         });

@@ -5,7 +5,7 @@ import { computed, signal } from '@preact/signals';
 import type { Dialog } from '../store/dialog.ts';
 import { isEncrypted } from '../store/encrypted.ts';
 import { load } from '../store/persist.ts';
-import type { Message } from '../store/log.ts';
+import type { Message } from '@kith/sdk/log';
 import { consents } from '../legal/consent-state.ts';
 
 /**

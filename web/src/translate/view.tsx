@@ -2,8 +2,8 @@
 
 import { signal, useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
-import { call, connected, type ApiError } from '../api/socket.ts';
-import type { Content } from '../api/types.gen.ts';
+import { call, connected, type KithError } from '../api/socket.ts';
+import type { Content } from '@kith/sdk/types';
 import { captionOf } from '../files/content.ts';
 import { Icon } from '../ui/icons.tsx';
 import { t } from '../i18n/index.ts';
@@ -32,7 +32,7 @@ export function MessageTranslation({ conversation, seq, content, chosen, audio }
   const to = audio ? '' : targetLanguage.value;
   const has = audio ? chosen : Boolean(to && (content.text?.text ?? captionOf(content)));
   const box = useRef<HTMLDivElement>(null);
-  const failed = useSignal<ApiError | undefined>(undefined);
+  const failed = useSignal<KithError | undefined>(undefined);
   const turn = useSignal(0); // Incremented to rerender or retry.
   const source = (audio && (content.voice ?? content.video)) || content;
   const known = results.get(source);
@@ -54,11 +54,11 @@ export function MessageTranslation({ conversation, seq, content, chosen, audio }
           turn.value++;
         }
       } catch (error) {
-        const no = error as ApiError;
+        const no = error as KithError;
         if (here && chosen) failed.value = no;
         else if (
           here &&
-          (no.passing ||
+          (no.retryable ||
             no.reason === 'premium_required' ||
             (no.code === 'denied' && !(await agreed())) ||
             (no.code === 'too_large' && !isLong(content)))
@@ -91,7 +91,7 @@ export function MessageTranslation({ conversation, seq, content, chosen, audio }
       ) : failed.value ? (
         <p class="soft refused">
           {errorMessage(failed.value)}{' '}
-          {failed.value.passing && (
+          {failed.value.retryable && (
             <button
               onClick={() => {
                 turn.value++;

@@ -1,7 +1,7 @@
 // Renders a tribe's description, tags, location and rules.
 
 import { useSignal } from '@preact/signals';
-import type { GetTribeResponse } from '../api/types.gen.ts';
+import type { GetTribeResponse } from '@kith/sdk/types';
 import { Icon } from '../ui/icons.tsx';
 import { toTribe } from '../route.ts';
 import { discoveryEnabled } from './discovery.ts';

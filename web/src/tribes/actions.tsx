@@ -1,7 +1,7 @@
 // Menus and dialogs for posts and comments.
 
 import { useSignal } from '@preact/signals';
-import type { CommentItem, PostItem } from '../api/types.gen.ts';
+import type { CommentItem, PostItem } from '@kith/sdk/types';
 import { takesCaption, textOf } from '../files/content.ts';
 import { openRemind } from '../catchup/entry.ts';
 import { openMenu, type MenuItem, type menuPosition } from '../ui/menu.tsx';
@@ -12,7 +12,7 @@ import { stillEditable } from '../messages/limits.ts';
 import { isPinned, setPinned } from '../messages/pins.tsx';
 import { isOver, isPoll, pollState } from '../messages/polls.ts';
 import { navigate, toTribe } from '../route.ts';
-import type { Message } from '../store/log.ts';
+import type { Message } from '@kith/sdk/log';
 import { enqueue, lastError } from '../store/outbox.ts';
 import { dialog, me } from '../store/state.ts';
 import { t } from '../i18n/all.ts';

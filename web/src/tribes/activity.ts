@@ -1,7 +1,7 @@
 // The user's activity list. It is in the initial bundle because the navigation rail shows its unread
 // badge.
 
-import type { PostNotice } from '../api/types.gen.ts';
+import type { PostNotice } from '@kith/sdk/types';
 import { userResource } from '../store/resource.ts';
 import { dialog } from '../store/state.ts';
 

@@ -2,7 +2,7 @@
 
 import type { ComponentChildren, RefObject } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
-import type { Image, PostItem, RightKind } from '../api/types.gen.ts';
+import type { Image, PostItem, RightKind } from '@kith/sdk/types';
 import { useFile } from '../files/fetch.ts';
 import { Avatar, hue, PersonAvatar } from '../ui/avatar.tsx';
 import { Icon, type IconName } from '../ui/icons.tsx';

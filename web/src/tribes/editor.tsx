@@ -2,12 +2,13 @@
 
 import { effect, signal, useSignal, type Signal } from '@preact/signals';
 import { call } from '../api/socket.ts';
-import type { AudienceItem, Content, PostItem, Readers, ReadersKind } from '../api/types.gen.ts';
+import type { AudienceItem, Content, PostItem, Readers, ReadersKind } from '@kith/sdk/types';
 import { PreviewBar, useDraftPreview } from '../cards/draft-preview.tsx';
 import { itemsOf, takesCaption, withCaption, textOf } from '../files/content.ts';
 import { openFilePicker } from '../files/picker.ts';
 import { inspectFile, type PickedFile } from '../files/inspect.ts';
-import { formatPlayTime, useObjectUrl } from '../files/common.tsx';
+import { formatPlayTime } from '../i18n/play-time.ts';
+import { useObjectUrl } from '../files/common.tsx';
 import { asItem, enqueueWithFiles } from '../files/send.ts';
 import { strings as ofFiles } from '../files/strings.ts';
 import { Icon, type IconName } from '../ui/icons.tsx';

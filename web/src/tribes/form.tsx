@@ -1,8 +1,8 @@
 // The form for creating or editing a tribe.
 
 import { useSignal } from '@preact/signals';
-import { connected, type ApiError } from '../api/socket.ts';
-import type { GetTribeResponse, JoinRule } from '../api/types.gen.ts';
+import { connected, type KithError } from '../api/socket.ts';
+import type { GetTribeResponse, JoinRule } from '@kith/sdk/types';
 import { openFilePicker } from '../files/picker.ts';
 import { inspectFile } from '../files/inspect.ts';
 import { useObjectUrl } from '../files/common.tsx';
@@ -112,7 +112,7 @@ function Form({ old }: { old?: GetTribeResponse }) {
       closeSheet();
       if (!old) navigate(toTribe(conversation));
     } catch (no) {
-      [busy.value, wrong.value, lastError.value] = [false, errorMessage((no as ApiError).message), ''];
+      [busy.value, wrong.value, lastError.value] = [false, errorMessage((no as KithError).message), ''];
     }
   };
   const choose = () =>

@@ -14,7 +14,7 @@ export function Gallery({ content, ...carrier }: AttachmentProps) {
       {itemsOf(content).map((item, index) => (
         <Tile key={index} item={item} index={index} stop {...carrier} />
       ))}
-      {sending && uploading(sending) && !sending.refused && (
+      {sending && uploading(sending) && !sending.error && (
         <div class="going">
           <span class="pill num">{uploadProgress(sending).says}</span>
           <ProgressRing sending={sending} />

@@ -3,8 +3,8 @@
 
 import { useSignal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
-import { call, type ApiError } from '../api/socket.ts';
-import type { PostItem, PostNotice } from '../api/types.gen.ts';
+import { call, type KithError } from '../api/socket.ts';
+import type { PostItem, PostNotice } from '@kith/sdk/types';
 import { PersonAvatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { Lazy } from '../ui/lazy.tsx';
@@ -72,7 +72,7 @@ function useSome<T>(all: readonly T[]) {
 function Activity() {
   const [some, more] = useSome(unhidden(activity.value));
   const stranded = outbox.value.filter(
-    (s) => s.refused && !dialog(s.request.conversation_id!),
+    (s) => s.error && !dialog(s.request.conversation_id!),
   ) as OutboxItem<'Messages.Send'>[];
   if (!some.length && !stranded.length)
     return <EmptyState icon="bell" title={strings.noActivity} says={strings.noActivitySays} />;
@@ -275,8 +275,8 @@ function ViewHistory() {
   const { records = [], paused } = known.value ?? {};
   const [some, more] = useSome(unhidden(records));
   const forget = (what: { conversation_id?: number; seq?: number; all?: boolean }) =>
-    void call('Browsing.Delete', what).then(again, (no: ApiError) => {
-      lastError.value = no.passing ? t.offline : no.message;
+    void call('Browsing.Delete', what).then(again, (no: KithError) => {
+      lastError.value = no.retryable ? t.offline : no.message;
     });
   const pause = (on: boolean) => {
     known.value = { ...known.value, paused: !on };

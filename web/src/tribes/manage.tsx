@@ -2,7 +2,7 @@
 
 import { useEffect } from 'preact/hooks';
 import { call } from '../api/socket.ts';
-import type { TribeGroupCard, TribeRecordItem } from '../api/types.gen.ts';
+import type { TribeGroupCard, TribeRecordItem } from '@kith/sdk/types';
 import { openSoon } from '../dialogs/direct.ts';
 import { openMissed } from '../catchup/entry.ts';
 import { muteItem } from '../dialogs/menu.ts';

@@ -4,7 +4,7 @@ import { useSignal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import { call } from '../api/socket.ts';
-import type { CommentItem, Content, PostItem, ReadersKind } from '../api/types.gen.ts';
+import type { CommentItem, Content, PostItem, ReadersKind } from '@kith/sdk/types';
 import { answersModule } from '../assistant/entry.tsx';
 import { itemsOf, refOf, linkOf, textOf } from '../files/content.ts';
 import { LinkCard } from '../cards/link-card.tsx';
@@ -21,7 +21,7 @@ import { Poll } from '../messages/poll.tsx';
 import { isPoll } from '../messages/polls.ts';
 import { MessageText } from '../messages/message-text.tsx';
 import { openPerson } from '../profiles/open.tsx';
-import type { Message } from '../store/log.ts';
+import type { Message } from '@kith/sdk/log';
 import { resend, discard, pending, enqueue, uploading, type OutboxItem } from '../store/outbox.ts';
 import { dialog, me, nameOf, person } from '../store/state.ts';
 import { formatShortTime, formatDateTime, formatNumber, t } from '../i18n/all.ts';
@@ -431,7 +431,7 @@ export function UnsentPost({ sending, page }: { sending: OutboxItem<'Messages.Se
 export const FailedItems = ({ all }: { all: readonly OutboxItem<'Messages.Send'>[] }) => (
   <>
     {all
-      .filter((s) => s.refused)
+      .filter((s) => s.error)
       .map((s) => (
         <article key={s.id} class="card posted" aria-label={t.wasNotSent}>
           <p class="prosaic">{textOf(s.request.content).text || previewText(s.request)}</p>
@@ -445,7 +445,7 @@ export const FailedItems = ({ all }: { all: readonly OutboxItem<'Messages.Send'>
 export function SendStatus({ sending }: { sending: OutboxItem<'Messages.Send'> }) {
   const {
     id,
-    refused,
+    error,
     held,
     parts,
     request: { content },
@@ -453,9 +453,9 @@ export function SendStatus({ sending }: { sending: OutboxItem<'Messages.Send'> }
   const { text } = textOf(content);
   return (
     <footer class="acts fate">
-      {refused ? (
+      {error ? (
         <p class="small wrong" role="alert">
-          {errorMessage(refused)}
+          {errorMessage(error.message)}
         </p>
       ) : (
         <p class="small faint">
@@ -463,17 +463,17 @@ export function SendStatus({ sending }: { sending: OutboxItem<'Messages.Send'> }
           {errorMessage(t.sending)}
         </p>
       )}
-      {refused && (
+      {error && (
         <button class="button little" onClick={() => resend(id)}>
           {t.tryAgain}
         </button>
       )}
-      {refused && text && (
+      {error && text && (
         <button class="button little" onClick={() => void navigator.clipboard.writeText(text)}>
           {t.copy}
         </button>
       )}
-      {(refused || held || uploading(sending)) && (
+      {(error || held || uploading(sending)) && (
         <button
           class="button little"
           onClick={() => (parts ? void import('../files/send.ts').then((m) => void m.cancel(id)) : discard(id))}

@@ -3,7 +3,7 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect, useMemo, useRef } from 'preact/hooks';
-import { connected, type ApiError } from '../api/socket.ts';
+import { connected, type KithError } from '../api/socket.ts';
 import { throttled } from '../api/throttle.ts';
 import { subscribePresence } from '../profiles/presence.ts';
 import type { OutboxItem } from '../store/outbox.ts';
@@ -59,7 +59,7 @@ export function useQuery<T>(ask: (last: T | null | undefined) => Promise<T>, sta
       try {
         answer.value = await now.ask(answer.peek());
       } catch (no) {
-        if (!(no as ApiError).passing) answer.value = null;
+        if (!(no as KithError).retryable) answer.value = null;
         else now.timer = self.setTimeout(again, askAgain);
       }
     }));

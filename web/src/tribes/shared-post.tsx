@@ -1,7 +1,7 @@
 // The preview of a post shared in a chat. The message holds only a reference, so each recipient fetches
 // the post.
 
-import type { SharedPost as Address } from '../api/types.gen.ts';
+import type { SharedPost as Address } from '@kith/sdk/types';
 import { itemsOf } from '../files/content.ts';
 import { useFile } from '../files/fetch.ts';
 import { PersonAvatar } from '../ui/avatar.tsx';

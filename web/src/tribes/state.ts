@@ -1,7 +1,7 @@
 // Per-user state: joined tribes, favorites and viewing history.
 
 import { call } from '../api/socket.ts';
-import type { Favourite, TribeCard } from '../api/types.gen.ts';
+import type { Favourite, TribeCard } from '@kith/sdk/types';
 import { fetchAllPages, userResource } from '../store/resource.ts';
 import { samePost } from './activity.ts';
 

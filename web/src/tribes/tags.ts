@@ -1,6 +1,6 @@
 // Detects hashtags in post text.
 
-import type { Text, TextEntity } from '../api/types.gen.ts';
+import type { Text, TextEntity } from '@kith/sdk/types';
 import type { RichText } from '../messages/entities.ts';
 import { flatten, spansOf, type Span } from '../messages/spans.ts';
 

@@ -5,7 +5,7 @@ import { useSignal, type Signal } from '@preact/signals';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import { call, connected, toApiError } from '../api/socket.ts';
 import { throttled } from '../api/throttle.ts';
-import type { CommentItem, ListCommentsRequest, ListCommentsResponse, PostItem } from '../api/types.gen.ts';
+import type { CommentItem, ListCommentsRequest, ListCommentsResponse, PostItem } from '@kith/sdk/types';
 import { textOf } from '../files/content.ts';
 import { Icon } from '../ui/icons.tsx';
 import { menuPosition } from '../ui/menu.tsx';

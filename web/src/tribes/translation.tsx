@@ -1,7 +1,7 @@
 // Translates posts and comments the same way as chat messages. A comment is identified by its thread's
 // conversation ID and its seq.
 
-import type { CommentItem, Content, PostItem } from '../api/types.gen.ts';
+import type { CommentItem, Content, PostItem } from '@kith/sdk/types';
 import { captionOf } from '../files/content.ts';
 import { Lazy } from '../ui/lazy.tsx';
 import type { MenuItem } from '../ui/menu.tsx';

@@ -2,7 +2,7 @@
 
 import { useEffect, useRef } from 'preact/hooks';
 import { call, connected } from '../api/socket.ts';
-import type { GetTribeResponse, RightKind, TribeGroupCard } from '../api/types.gen.ts';
+import type { GetTribeResponse, RightKind, TribeGroupCard } from '@kith/sdk/types';
 import { useUpcoming } from '../meetups/upcoming.ts';
 import { invitations } from '../groups/invitations.ts';
 import { Icon, type IconName } from '../ui/icons.tsx';

@@ -3,7 +3,7 @@
 
 import { useEffect, useRef } from 'preact/hooks';
 import { call } from '../api/socket.ts';
-import type { PostItem } from '../api/types.gen.ts';
+import type { PostItem } from '@kith/sdk/types';
 import { me } from '../store/state.ts';
 
 /**

@@ -1,6 +1,6 @@
 // The badge next to a user's name, such as the "verified" or "scam" mark set by the operator.
 
-import type { PersonItem } from '../api/types.gen.ts';
+import type { PersonItem } from '@kith/sdk/types';
 import { isBot } from '../store/dialog.ts';
 import { t } from '../i18n/index.ts';
 import { Icon } from './icons.tsx';

@@ -5,7 +5,7 @@
  * How long the page must be visible and free of clicks before it accepts one, in ms. Browsers use the same
  * delay for their own prompts.
  */
-const clickDelay = 500;
+export const clickDelay = 500;
 /**
  * For this many ms after load, newly added controls restart the delay. The limit keeps frequently updating
  * screens usable.

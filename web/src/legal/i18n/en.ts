@@ -157,6 +157,11 @@ export const en = {
     'Your username and phone number, which become available to others',
     'Your group and channel memberships. Your groups get a new owner, and your channels with no admin are deleted',
   ],
+  developerData: [
+    'Your contact details',
+    'All your apps, with their users, messages and files',
+    'Your subscriptions, without a refund',
+  ],
   messagesGo: 'All messages you sent, for everyone',
   messagesStay: 'Your messages are kept without your name',
   stays: [

@@ -62,6 +62,16 @@ export const en = {
       hint: 'Others can send a silent message request',
       says: 'Who can start a chat with you. Existing chats aren’t affected.',
     },
+    CALL: {
+      name: 'Call you',
+      hint: 'Calls from others don’t ring',
+      says: 'If anyone else calls, your devices don’t ring and the caller sees “No answer”.',
+    },
+    CALL_DIRECTLY: {
+      name: 'Call you peer-to-peer',
+      hint: 'Other calls hide your IP address',
+      says: 'Peer-to-peer calls can have better quality, but reveal your IP address to the other person. They’re used only if you both allow them. Group calls always go through the server.',
+    },
     INVITE: {
       name: 'Add you to groups',
       hint: 'Others can send you an invitation',

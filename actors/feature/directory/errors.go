@@ -1,0 +1,10 @@
+package directory
+
+import "kith/actors/entity"
+
+var (
+	errUserQuotaExceeded = entity.DefineError(entity.TooLarge, "tenant_user_quota_exceeded",
+		"this app has reached its limit of {max} users; delete a user or change the app's plan")
+	errGroupQuotaExceeded = entity.DefineError(entity.TooLarge, "tenant_group_quota_exceeded",
+		"this app has reached its limit of {max} groups and rooms; delete one or change the app's plan")
+)

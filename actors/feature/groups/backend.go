@@ -1,0 +1,113 @@
+package groups
+
+import (
+	"cmp"
+	"slices"
+
+	"kith/actors/conversation"
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/user"
+)
+
+const (
+	// maxTenantMembersPage limits a page of members for the tenant. Each member costs two reads, and
+	// step_reads can be as low as 2,000.
+	maxTenantMembersPage = 500
+	// maxJoinedPage limits a page of Groups.Joined. Each group costs an ask, and query_asks can be as low
+	// as 200.
+	maxJoinedPage = 100
+	// maxDialogsScanned limits the dialogs that one page of Groups.Joined reads, including direct ones.
+	maxDialogsScanned = 1500
+)
+
+func add(tx *entity.Tx, req *pb.AddGroupMembersRequest) (*pb.AddGroupMembersResponse, error) {
+	switch _, _, err := require(tx); {
+	case err != nil:
+		return nil, err
+	case len(req.UserIds) == 0:
+		return nil, entity.ErrFieldRequired.With("user_ids")
+	case closed(tx):
+		return nil, errClosedToNewMembers
+	}
+	added, err := addDirectly(tx, req.UserIds)
+	return &pb.AddGroupMembersResponse{UserIds: added}, err
+}
+
+// addDirectly adds users on behalf of the app's backend, and returns the new members.
+func addDirectly(tx *entity.Tx, users []string) (added []string, err error) {
+	if most := conversation.MaxInvites.Of(tx); len(users) > most {
+		return nil, entity.ErrTooManyItems.With("user_ids", most)
+	}
+	var asks []*pb.MayAddRequest
+	owner := ownerOf(tx)
+	for _, id := range users {
+		if !entity.ValidUserID(id) {
+			return nil, entity.ErrInvalidUserID.With("user_ids")
+		}
+		if _, isMember := conversation.Member(tx, id); !isMember && !slices.Contains(added, id) {
+			added, asks = append(added, id), append(asks, &pb.MayAddRequest{UserId: id, OwnerId: owner})
+		}
+	}
+	if len(added) == 0 {
+		return nil, nil
+	}
+	for i, answer := range entity.AskAll[*pb.MayAddResponse](tx, asks) {
+		switch {
+		case answer.Err != nil:
+			return nil, answer.Err
+		case !answer.Reply.Yes || banned(tx, added[i]):
+			return nil, errUserNotAddable.With(added[i])
+		}
+	}
+	return added, admit(tx, joinMethod{how: pb.Admission_ADDED}, added...)
+}
+
+// mayAddDirectly applies the rules of Groups.Add. It runs on the user to add.
+func mayAddDirectly(v *entity.View, req *pb.MayAddRequest) (*pb.MayAddResponse, error) {
+	if account, _ := user.Accounts.Get(v); account.GetUserId() != req.UserId || account.CreatedAt == 0 && !user.Bots.Has(v) {
+		return nil, user.ErrNotFound.With(req.UserId)
+	}
+	owner := user.Requester{Caller: v.Person(req.OwnerId)}
+	owner.Acquainted = user.HasDirect(v, owner.Caller)
+	return &pb.MayAddResponse{Yes: !user.IsMinor(v) || user.May(v, owner, pb.PrivacyAction_INVITE).Allowed}, nil
+}
+
+// ownerOf returns the owner's user ID, or "" if the conversation has no members.
+func ownerOf(v entity.Viewer) string {
+	for m := range conversation.Moderators(v) {
+		if m.GetRole() == pb.Role_OWNER {
+			return m.UserId
+		}
+	}
+	return ""
+}
+
+func joined(v *entity.View, req *pb.JoinedGroupsRequest) (*pb.JoinedGroupsResponse, error) {
+	if err := user.RequireKnown(v, req.UserId); err != nil {
+		return nil, err
+	}
+	last, limit, err := entity.ParsePage(v, req.Cursor, min(cmp.Or(req.Limit, maxJoinedPage), maxJoinedPage))
+	if err != nil {
+		return nil, err
+	}
+	var ids []uint64
+	resp, scanned := &pb.JoinedGroupsResponse{}, 0
+	for key, dialog := range user.Dialogs.ScanAfter(v, nil, pb.DialogKey{Conversation: last}) {
+		if scanned++; scanned > maxDialogsScanned || len(ids) == limit {
+			resp.Cursor = entity.Cursor(last)
+			break
+		}
+		if last = key.Conversation; dialog.Peer == "" && !dialog.Left {
+			ids = append(ids, key.Conversation)
+		}
+	}
+	for _, group := range entity.Each(v, ids, func(id uint64) *pb.GetGroupResponse {
+		return entity.AskOptional[*pb.GetGroupResponse](v, &pb.GetGroupRequest{ConversationId: id})
+	}) {
+		if group.GetType() == pb.Conversation_GROUP {
+			resp.Groups = append(resp.Groups, &pb.JoinedGroup{ConversationId: group.ConversationId, Name: group.Name})
+		}
+	}
+	return resp, nil
+}

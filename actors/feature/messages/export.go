@@ -1,0 +1,46 @@
+package messages
+
+import (
+	"kith/actors/conversation"
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+func export(v *entity.View, req *pb.ExportMessagesRequest) (*pb.ExportMessagesResponse, error) {
+	if !conversation.BackendReadsMessages.Of(v) {
+		return nil, errMessageExportDisabled
+	}
+	kind := conversation.Of(v).GetType()
+	if !v.Caller().IsTenant() || kind != pb.Conversation_DIRECT && kind != pb.Conversation_GROUP && kind != pb.Conversation_CHANNEL {
+		return nil, conversation.ErrNotFound
+	}
+	if _, err := conversation.RequireReader(v); err != nil {
+		return nil, err
+	}
+	resp := &pb.ExportMessagesResponse{Direct: kind == pb.Conversation_DIRECT}
+	if resp.Direct {
+		for _, m := range conversation.Members.Scan(v, nil) {
+			resp.UserIds = append(resp.UserIds, m.UserId)
+		}
+	}
+	scope, left, bytes := v.ReadScope(v.Caller()), conversation.HistoryPage.Of(v), 0
+	for e := range messagesAfter(v, scope, max(min(req.After, v.Head().Seq), v.FirstSince(req.Since)-1)) {
+		at := v.EventTime(e).UnixMilli()
+		if req.Until != 0 && at >= req.Until {
+			break
+		}
+		if left--; left < 0 || bytes > entity.MaxPageBytes/2 {
+			resp.After = e.Seq - 1
+			break
+		}
+		if sent, _ := e.Body.(*pb.MessageSent); scope.Allows(e.Seq) && isExportable(sent.GetContent()) {
+			item := &pb.ExportMessagesResponse_Item{Seq: e.Seq, At: at, By: e.By, Content: sent.Content, System: sent.System}
+			resp.Messages, bytes = append(resp.Messages, item), bytes+entity.EncodedSize(item)
+		}
+	}
+	return resp, nil
+}
+
+func isExportable(c *pb.Content) bool {
+	return c != nil && c.GetEncrypted() == nil && !c.GetImage().GetOnce()
+}

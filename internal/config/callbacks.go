@@ -1,0 +1,38 @@
+package config
+
+import (
+	"maps"
+	"slices"
+
+	"kith/actors/conversation"
+	"kith/internal/legal/processors"
+	"kith/internal/outbound"
+)
+
+// callbacksProcessor is the processor ID that labels all of a tenant's callbacks. It is valid without any
+// callback, because a server with a region needs the label first.
+const callbacksProcessor = "callbacks"
+
+func (t *Tenant) enablePreSend() {
+	for _, c := range t.Callbacks {
+		if c.Kind == outbound.PreSend {
+			conversation.PreSendEnabled.Set(&t.Policy, true)
+		}
+	}
+}
+
+func (t *Tenant) checkCallbacks(k *checker, key string) {
+	for _, id := range slices.Sorted(maps.Keys(t.Callbacks)) {
+		if k.lines(key+".callbacks."+id+".", t.Callbacks[id].Validate()); !slices.Contains(outbound.CallbackIDs[:], id) {
+			k.refuse("%s.callbacks.%s is not a callback ID; use 1 to %d", key, id, len(outbound.CallbackIDs))
+		}
+	}
+}
+
+// callbackUse returns how a callback is described to users.
+func (t *Tenant) callbackUse(id string) *processors.Use {
+	if t.Callbacks[id].Kind == outbound.PreSend {
+		return processors.Checker
+	}
+	return processors.Callback
+}

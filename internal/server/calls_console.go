@@ -1,0 +1,51 @@
+package server
+
+import (
+	"net/netip"
+	"net/url"
+
+	"github.com/pion/stun/v4"
+
+	"kith/actors/pb"
+	"kith/internal/monitor"
+)
+
+// A relayStatusRequest is the body of POST /admin/calls.
+type relayStatusRequest struct {
+	Tenant string `json:"tenant"` // optional; a tenant can have its own host name
+}
+
+// A relayStatus is the response of POST /admin/calls.
+type relayStatus struct {
+	External   bool            `json:"external"` // whether a TURN server replaces the built-in relay
+	Private    bool            `json:"private"`  // whether clients get a loopback or private address
+	MaxMbit    int             `json:"max_mbit"`
+	ICEServers []*pb.IceServer `json:"ice_servers"` // with credentials for a test call
+}
+
+// relayStatus returns this node's relay as clients see it. The default host comes from the public URL instead of
+// the request, because operators reach the console through a tunnel.
+func (n *Node) relayStatus(_ string, req relayStatusRequest) (s relayStatus, err error) {
+	public, err := url.Parse(n.PublicURL(req.Tenant))
+	if err != nil {
+		return s, err
+	}
+	s = relayStatus{External: n.Config.Calls.IsExternal(), MaxMbit: n.Config.Calls.MaxMbit, ICEServers: n.Calls.Check(public.Hostname())}
+	relay, err := stun.ParseURI(s.ICEServers[0].Urls[0])
+	if err != nil {
+		return s, err
+	}
+	ip, err := netip.ParseAddr(relay.Host)
+	s.Private = relay.Host == "localhost" || err == nil && (ip.IsPrivate() || !ip.IsGlobalUnicast())
+	return s, nil
+}
+
+// relayNotices reports a cluster node that would send callers to the load balancer.
+func (n *Node) relayNotices() []monitor.Notice {
+	listen, _ := netip.ParseAddrPort(n.Calls.Addr()) // It is empty with an external TURN server.
+	if !listen.Addr().IsUnspecified() || n.Config.Calls.PublicAddress != "" || len(n.Host.Status().Nodes) < 2 {
+		return nil
+	}
+	return []monitor.Notice{{What: "This node's call relay has no public address", Page: "calls",
+		Why: "Calls can fail, because all devices in a call must reach the same node. Set calls.public_address on each node."}}
+}

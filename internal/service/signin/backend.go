@@ -1,0 +1,100 @@
+package signin
+
+import (
+	"context"
+	"crypto/rand"
+	"net/netip"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/alexedwards/argon2id"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/gateway/httpapi"
+)
+
+const (
+	// backendPasswordPrefix starts the credential name of a password that Users.SetPassword has set.
+	backendPasswordPrefix = "backend "
+	// maxBackendWait limits how long Users.SetPassword waits for its turn to hash.
+	maxBackendWait = 30 * time.Second
+)
+
+// PasswordToken exchanges a password from Users.SetPassword for an access token. It never accepts a password
+// that the user chose, or an account with two-step verification, because it skips the other checks of
+// SignIn.Finish. The same attempt limits apply.
+func (s *Service) PasswordToken(t entity.Tenant, from netip.Addr, req *pb.UserTokenRequest, password string) (string, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), s.timeout)
+	defer cancel()
+	rq := &request{Service: s, RequestInfo: &httpapi.RequestInfo{Caller: entity.Caller{Tenant: t, Device: rand.Text()}, From: from}, ctx: ctx}
+	if err := rq.admit(req); err != nil {
+		return "", err
+	}
+	life, err := rq.validateTokenRequest(req)
+	if err != nil {
+		return "", err
+	}
+	at, err := rq.loadAccount(req.UserId)
+	if err != nil {
+		return "", err
+	}
+	stored := pb.FindCredential(at.Credentials, pb.Credential_PASSWORD, "")
+	if !strings.HasPrefix(stored.GetName(), backendPasswordPrefix) || pb.FindCredential(at.Credentials, pb.Credential_SECOND_PASSWORD, "") != nil {
+		at = account{}
+	}
+	if _, err := rq.checkPassword(req.UserId, at, pb.Credential_PASSWORD, password); err != nil {
+		return "", err
+	}
+	return rq.issueToken(entity.KeyCaller(t, "password", req.UserId), req.DeviceId, life)
+}
+
+func (rq *request) setUserPassword(req *pb.SetUserPasswordRequest) (*pb.SetUserPasswordResponse, error) {
+	if !entity.ValidUserID(req.UserId) || entity.IsAutomated(req.UserId) {
+		return nil, entity.ErrInvalidUserID.With("user_id")
+	}
+	if n := utf8.RuneCountInString(req.Password); n == 0 || n > maxPasswordLength {
+		return nil, errInvalidPasswordLength.With(1, maxPasswordLength)
+	}
+	// Wait before creating the user, so that an overload leaves no user without a password. Each tenant has
+	// at most one request in the shared queue, so tenants take turns.
+	late := rq.after(maxBackendWait)
+	for _, turn := range []chan struct{}{rq.hashTurn, rq.hashPool.backends} {
+		select {
+		case turn <- struct{}{}:
+			defer func() { <-turn }()
+		case <-late:
+			return nil, errPasswordHashingOverloaded
+		}
+	}
+	var cancel context.CancelFunc
+	rq.ctx, cancel = context.WithTimeout(context.Background(), maxBackendWait)
+	defer cancel()
+	return &pb.SetUserPasswordResponse{}, rq.storeUserPassword(req)
+}
+
+func (rq *request) storeUserPassword(req *pb.SetUserPasswordRequest) error {
+	if req.Create {
+		created, err := call[*pb.CreateUserResponse](rq, rq.Caller, &pb.CreateUserRequest{UserId: req.UserId})
+		if err != nil {
+			return err
+		}
+		if !created.Created {
+			return errUserExists.With(req.UserId)
+		}
+	}
+	owner := entity.KeyCaller(rq.Number, rq.Caller.Key(), req.UserId)
+	if _, err := call[*pb.ActAsUserResponse](rq, owner, &pb.ActAsUserRequest{Method: "Users.SetPassword"}); err != nil {
+		return err
+	}
+	c := &pb.Credential{Method: pb.Credential_PASSWORD, Name: backendPasswordPrefix + rand.Text()}
+	err := rq.hashPool.run(rq.ctx, func() (err error) {
+		c.Verifier, err = argon2id.CreateHash(rq.peppered(req.Password), hashParams)
+		return err
+	})
+	if err == nil {
+		_, err = call[*pb.StoreCredentialResponse](rq, owner, &pb.StoreCredentialRequest{Proved: challenge(c)})
+	}
+	return err
+}

@@ -1,0 +1,154 @@
+package webhooks
+
+import (
+	"bytes"
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"reflect"
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/internal/outbound"
+)
+
+// preSendTimeout limits all pre-send requests of one command. It is shorter than the host's timeout for
+// asks, so that on_failure decides what happens when an endpoint hangs.
+const preSendTimeout = 2800 * time.Millisecond
+
+// preSend runs a tenant's pre-send callbacks in order. Each one sees the changes of the previous ones.
+func (w *Worker) preSend(t entity.Tenant, req *pb.PreSendRequest) *pb.PreSendResponse {
+	ctx, cancel := context.WithTimeout(w.group.GraceContext(), preSendTimeout)
+	defer cancel()
+	messages, rewritten := req.CloneVT().Messages, false
+	for _, id := range outbound.CallbackIDs {
+		w.mu.Lock()
+		tq := w.callbackQueue(t, id)
+		e := tq.endpoint
+		w.mu.Unlock()
+		if e == nil || e.rule.Kind != outbound.PreSend {
+			continue
+		}
+		for i, m := range messages {
+			v, err := w.askCallback(ctx, tq, e, m)
+			// A long batch must not bypass a working endpoint by using up the time.
+			if err != nil && (e.rule.Required() || i > 0 && ctx.Err() != nil) {
+				return &pb.PreSendResponse{Failed: true}
+			}
+			if errors.Is(err, errCallbackDown) {
+				break
+			}
+			if v.refused {
+				return &pb.PreSendResponse{Refused: true, Code: v.code}
+			}
+			if v.content != nil {
+				m.Content, rewritten = v.content, true
+			}
+		}
+	}
+	resp := &pb.PreSendResponse{Busy: w.group.GraceContext().Err() != nil}
+	if rewritten {
+		for _, m := range messages {
+			resp.Contents = append(resp.Contents, m.Content)
+		}
+	}
+	return resp
+}
+
+// errCallbackDown means that the rest of a batch should not wait for the endpoint.
+var errCallbackDown = errors.New("the endpoint is not responding")
+
+// askCallback makes one request, or fails immediately if the circuit breaker is open.
+func (w *Worker) askCallback(ctx context.Context, tq *tenantQueue, e *endpoint, m *pb.CallbackMessage) (v callbackVerdict, err error) {
+	if _, err := w.availableEndpoint(tq, &tq.checks, entity.Ref{}); err != nil {
+		return v, errCallbackDown
+	}
+	b := w.newCallbackBody(ctx, tq.number, m)
+	b.CallID, b.Timestamp = b.AppKey+"_"+rand.Text(), e.now().UnixMilli()
+	a := Attempt{At: time.Now(), Type: "pre_send", MessageID: b.MessageID}
+	var answer bytes.Buffer
+	var how outcome
+	if how, a.Status, err = e.postCallback(ctx, b, &answer); err == nil {
+		if v, err = parseCallbackVerdict(answer.Bytes(), m.Content); err != nil {
+			how = serverError
+		}
+	}
+	a.Result = v.result()
+	w.recordAttempt(tq, a, err)
+	if !w.failsAgain(tq, m.From, how) {
+		w.updateHealth(tq, &tq.checks, how, err)()
+	}
+	if how == timedOut {
+		err = errCallbackDown
+	}
+	return v, err
+}
+
+// A callbackVerdict is a pre-send callback's decision. The zero value accepts the message.
+type callbackVerdict struct {
+	refused bool
+	code    string
+	content *pb.Content // nil unless the message was rewritten
+}
+
+func (v callbackVerdict) result() string {
+	switch {
+	case v.refused:
+		return "refused"
+	case v.content != nil:
+		return "rewritten"
+	}
+	return "accepted"
+}
+
+// parseCallbackVerdict parses {"valid", "code", "payload"}. A refusal holds even if the other fields are
+// malformed.
+func parseCallbackVerdict(answer []byte, original *pb.Content) (v callbackVerdict, err error) {
+	var said struct {
+		Valid         *bool
+		Code, Payload json.RawMessage
+	}
+	switch {
+	case json.Unmarshal(answer, &said) != nil || said.Valid == nil:
+		return v, errors.New(`the response is not a JSON object with a boolean "valid"`)
+	case !*said.Valid:
+		if json.Unmarshal(said.Code, &v.code) != nil {
+			v.code = string(said.Code) // such as a number
+		}
+		return callbackVerdict{refused: true, code: shortReason(v.code)}, nil
+	case original.GetText() != nil && said.Payload != nil:
+		v.content, err = rewriteText(original, said.Payload)
+	}
+	return v, err
+}
+
+// rewriteText applies a returned payload to a text message. It returns nil if nothing changes, because many
+// endpoints echo the payload. A new text has no formatting or link preview, which referred to the old one.
+func rewriteText(original *pb.Content, returned []byte) (*pb.Content, error) {
+	var p struct {
+		Bodies []struct{ Msg *string }
+		Ext    json.RawMessage
+	}
+	if json.Unmarshal(returned, &p) != nil {
+		return nil, errors.New(`the response's "payload" does not have the format of the request's`)
+	}
+	c, changed := original.CloneVT(), false
+	if len(p.Bodies) > 0 && p.Bodies[0].Msg != nil && *p.Bodies[0].Msg != c.GetText().Text {
+		c.Type, changed = pb.TextContent(*p.Bodies[0].Msg).Type, true
+	}
+	if bytes.HasPrefix(p.Ext, []byte("{")) && !reflect.DeepEqual(objectOf(p.Ext), objectOf([]byte(c.Ext))) {
+		c.Ext, changed = string(bytes.ToValidUTF8(p.Ext, nil)), true
+	}
+	if !changed {
+		return nil, nil
+	}
+	return c, nil
+}
+
+func objectOf(text []byte) map[string]any {
+	fields := map[string]any{}
+	_ = json.Unmarshal(text, &fields) // Empty text is an empty object.
+	return fields
+}

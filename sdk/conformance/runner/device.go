@@ -1,0 +1,190 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"math"
+	"os"
+	"slices"
+)
+
+// device is one installation of an app: an SDK, its storage and its network.
+type device struct {
+	*driver
+	server    *server
+	proxy     *proxy
+	dir, user string
+}
+
+// state is the part of a driver's state that the runner interprets.
+type state struct {
+	Status    string
+	Unread    int `json:"unread_count"`
+	Chats     []chat
+	Timelines map[chatID]timeline
+	Outbox    []message
+	Online    map[string]bool
+}
+
+type chat struct {
+	ID       chatID `json:"id"`
+	Title    string `json:"title"`
+	Unread   int    `json:"unread"`
+	LastText string `json:"last_text"`
+}
+
+type timeline struct {
+	HasOlder bool `json:"has_older"`
+	Typing   []string
+	Messages []message
+}
+
+// newDevice returns a device with empty storage. The caller closes its proxy.
+func newDevice(d *driver, s *server, user string) (*device, error) {
+	dir, err := os.MkdirTemp(s.dir, "device-")
+	if err != nil {
+		return nil, err
+	}
+	d.reset()
+	return &device{driver: d, server: s, proxy: newProxy(s, &d.trace), dir: dir, user: user}, nil
+}
+
+// open opens the client, with a fixed token unless args has other credentials.
+func (d *device) open(ctx context.Context, id identity, args object) error {
+	all := object{"url": d.proxy.url, "dir": d.dir}
+	if args["token_url"] == nil && args["sign_in"] == nil {
+		all["token"] = d.proxy.issueToken(id)
+	}
+	maps.Copy(all, args)
+	d.user = id.user
+	_, err := d.call(ctx, "open", all)
+	return err
+}
+
+func (d *device) state(ctx context.Context) (s state, raw object, err error) {
+	if raw, err = d.call(ctx, "state", nil); err != nil {
+		return s, nil, err
+	}
+	err = convert(raw, &s)
+	for _, t := range s.Timelines {
+		err = cmp.Or(err, d.check(t.Messages))
+	}
+	return s, raw, err
+}
+
+// awaitSynced waits until the client is online, has nothing to send, and shows what the server has.
+func (d *device) awaitSynced(ctx context.Context) error {
+	return eventually(ctx, func() error {
+		s, _, err := d.state(ctx)
+		if err != nil {
+			return err
+		}
+		if s.Status != "online" {
+			return mismatch{"status", s.Status, "online"}
+		}
+		if n := len(withStatus(s.Outbox, "pending")); n > 0 {
+			return mismatch{"pending outbox items", n, 0}
+		}
+		for id, t := range s.Timelines {
+			if err := d.compareTimeline(ctx, id, t); err != nil {
+				return err
+			}
+		}
+		return d.compareChats(ctx, s)
+	})
+}
+
+// compareTimeline checks that t is the end of the server's history, or all of it if t has no older messages.
+func (d *device) compareTimeline(ctx context.Context, id chatID, t timeline) error {
+	if pending := withStatus(t.Messages, "pending"); len(pending) > 0 {
+		return mismatch{"pending messages", texts(pending), []string{}}
+	}
+	got, count := withStatus(t.Messages, "sent"), math.MaxInt
+	if t.HasOlder {
+		count = max(1, len(got))
+	}
+	want, err := d.server.history(ctx, d.user, id, count)
+	if err != nil {
+		return err
+	}
+	want = want[max(0, len(want)-count):]
+	describe := func(list []message, fromEnd int) string {
+		if fromEnd > len(list) {
+			return "nothing"
+		}
+		m := list[len(list)-fromEnd]
+		return fmt.Sprintf("%s (seq %d, by %s)", m.Text, m.Seq, m.Sender)
+	}
+	for i := 1; i <= max(len(got), len(want)); i++ {
+		if g, w := describe(got, i), describe(want, i); g != w {
+			return mismatch{fmt.Sprintf("message %d from the end of chat %d", i, id), g, w}
+		}
+	}
+	return nil
+}
+
+// compareChats ignores the order, which is unspecified for chats that changed in the same millisecond.
+func (d *device) compareChats(ctx context.Context, s state) error {
+	chats, unread, err := d.server.chats(ctx, d.user)
+	if err != nil {
+		return err
+	}
+	for _, want := range chats {
+		i := slices.IndexFunc(s.Chats, func(c chat) bool { return c.ID == want.ID })
+		if i < 0 {
+			return mismatch{"chats", s.Chats, object{"includes": want}}
+		}
+		if want.Title = cmp.Or(want.Title, s.Chats[i].Title); s.Chats[i] != want {
+			return mismatch{"chat", s.Chats[i], want}
+		}
+	}
+	if len(s.Chats) != len(chats) {
+		return mismatch{"chats", s.Chats, chats}
+	}
+	if s.Unread != unread {
+		return mismatch{"unread_count", s.Unread, unread}
+	}
+	return nil
+}
+
+// readAll pages to the start of an open timeline, and compares all that it showed with the server.
+// It merges the pages, because an SDK may limit the size of a timeline.
+func (d *device) readAll(ctx context.Context, id chatID) error {
+	var all []message
+	for more := true; more; {
+		err := eventually(ctx, func() error {
+			s, _, err := d.state(ctx)
+			if err != nil {
+				return err
+			}
+			t := s.Timelines[id]
+			older := slices.DeleteFunc(withStatus(t.Messages, "sent"), func(m message) bool { return len(all) > 0 && m.Seq >= all[0].Seq })
+			if all, more = append(older, all...), t.HasOlder; more && len(older) == 0 {
+				return mismatch{"messages after load_older", len(all), "more"}
+			}
+			return nil
+		})
+		if err == nil && more {
+			_, err = d.call(ctx, "load_older", object{"chat": id})
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return d.compareTimeline(ctx, id, timeline{Messages: all})
+}
+
+// history returns all of a chat's messages on the server, and checks them like a timeline.
+func (d *device) history(ctx context.Context, id chatID) ([]message, error) {
+	list, err := d.server.history(ctx, d.user, id, math.MaxInt)
+	if err = cmp.Or(err, d.check(list)); err != nil {
+		return nil, fmt.Errorf("the server's history: %w", err)
+	}
+	return list, nil
+}
+
+func withStatus(list []message, status string) []message {
+	return slices.DeleteFunc(slices.Clone(list), func(m message) bool { return m.Status != status })
+}

@@ -1,0 +1,291 @@
+package main
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/gorilla/websocket"
+)
+
+const (
+	scenarioTail = 300 // The size of timeline updates. It covers several pages of history.
+	floodWorkers = 16  // Concurrent senders share an fsync.
+)
+
+// arguments has the arguments of all steps. The README says which step takes which.
+type arguments struct {
+	fault
+	Chat                                      chatID
+	As, User, Tenant, Device, Text, Name, How string
+	Count, From, Members, Hours               int
+	Seconds                                   float64
+	Request, Want, Error                      object
+
+	rest object // All arguments except chat, as, want and error.
+}
+
+type stepFunc func(*run, arguments) (object, error)
+
+// driverOps lists the commands that go to the driver unchanged, and whether they take a chat.
+var driverOps = map[string]bool{
+	"unwatch": true, "load_older": true, "mark_read": true, "edit": true, "delete": true, "enqueue": true, "typing": true,
+	"close": false, "sign_out": false, "open_direct": false, "retry": false, "discard": false, "flush": false, "watch_user": false,
+	"register_push": false, "create_group": false, "sign_in_methods": false, "storage_full": false,
+}
+
+// actions run once.
+var actions = map[string]stepFunc{
+	"open":      (*run).openClient,
+	"start":     (*run).startClient,
+	"watch":     (*run).watch,
+	"send":      (*run).send,
+	"send_file": (*run).sendFile,
+	"download":  (*run).download,
+	"damage":    (*run).damage,
+	"kill":      infallible(func(r *run, _ arguments) { r.kill() }),
+	"synced":    func(r *run, _ arguments) (object, error) { return nil, r.awaitSynced(r.ctx) },
+	"read_all":  func(r *run, a arguments) (object, error) { return nil, r.readAll(r.ctx, a.Chat) },
+
+	"server":       (*run).callServer,
+	"connect":      (*run).connect,
+	"post":         (*run).post,
+	"flood":        (*run).flood,
+	"group":        (*run).group,
+	"back_up":      func(r *run, _ arguments) (object, error) { return nil, r.server.backUp(r.ctx) },
+	"restore":      func(r *run, _ arguments) (object, error) { return nil, r.server.restore(r.ctx) },
+	"crash_server": func(r *run, _ arguments) (object, error) { r.server.kill(); return nil, r.server.start(r.ctx) },
+
+	"fault":         infallible(func(r *run, a arguments) { r.proxy.inject(a.fault) }),
+	"await_faults":  func(r *run, _ arguments) (object, error) { return nil, r.proxy.awaitFaults(r.ctx) },
+	"cut":           infallible(func(r *run, _ arguments) { r.proxy.cut(false) }),
+	"offline":       infallible(func(r *run, _ arguments) { r.proxy.cut(true) }),
+	"repair":        infallible(func(r *run, _ arguments) { r.proxy.repair() }),
+	"newer_server":  infallible(func(r *run, _ arguments) { r.proxy.locked(func() { r.proxy.newer = true }) }),
+	"short_tokens":  infallible(func(r *run, a arguments) { r.proxy.locked(func() { r.proxy.tokenTTL = a.duration() }) }),
+	"expire_tokens": infallible((*run).expireTokens),
+	"wait":          infallible(func(_ *run, a arguments) { time.Sleep(a.duration()) }),
+	"measure_rate":  (*run).measureRate,
+}
+
+// queries repeat until their result matches.
+var queries = map[string]stepFunc{
+	"expect":        (*run).view,
+	"expect_server": (*run).callServer,
+	"stored":        func(r *run, a arguments) (object, error) { return r.driverOp("stored", a) },
+	"expect_history": func(r *run, a arguments) (object, error) {
+		list, err := r.history(r.ctx, a.Chat)
+		return object{"messages": texts(list)}, err
+	},
+	"expect_traffic": func(r *run, _ arguments) (counts object, err error) {
+		r.proxy.locked(func() { err = convert(r.proxy.counts, &counts) })
+		return counts, err
+	},
+}
+
+func infallible(f func(*run, arguments)) stepFunc {
+	return func(r *run, a arguments) (object, error) {
+		f(r, a)
+		return nil, nil
+	}
+}
+
+func (a arguments) duration() time.Duration { return time.Duration(a.Seconds * float64(time.Second)) }
+
+// series returns the step's text, or Count numbered texts.
+func (a arguments) series() (list []string) {
+	if a.Count == 0 {
+		return []string{a.Text}
+	}
+	for i := range a.Count {
+		list = append(list, fmt.Sprintf("%s#%d", a.Text, max(1, a.From)+i))
+	}
+	return list
+}
+
+func (r *run) driverOp(op string, a arguments) (object, error) {
+	if driverOps[op] {
+		a.rest["chat"] = a.Chat
+	}
+	return r.call(r.ctx, op, a.rest)
+}
+
+func (r *run) openClient(a arguments) (object, error) {
+	maps.DeleteFunc(a.rest, func(key string, _ any) bool { return key == "user" || key == "tenant" || key == "hours" })
+	a.rest["clock_offset_ms"] = (time.Duration(a.Hours) * time.Hour).Milliseconds()
+	return nil, r.open(r.ctx, identity{cmp.Or(a.Tenant, "main"), cmp.Or(a.User, r.vars["ann"].(string)), sdkDevice}, a.rest)
+}
+
+func (r *run) startClient(a arguments) (object, error) {
+	if _, err := r.openClient(a); err != nil {
+		return nil, err
+	}
+	if _, err := r.watch(a); err != nil {
+		return nil, err
+	}
+	return nil, r.awaitSynced(r.ctx)
+}
+
+func (r *run) watch(a arguments) (object, error) {
+	return r.call(r.ctx, "watch", object{"chat": a.Chat, "tail": scenarioTail})
+}
+
+// send returns the last ID and the number of accepted messages, also after an error.
+func (r *run) send(a arguments) (object, error) {
+	result := object{}
+	for i, text := range a.series() {
+		r.countSent(text)
+		sent, err := r.call(r.ctx, "send", object{"chat": a.Chat, "text": text})
+		if err != nil {
+			return result, err
+		}
+		result["id"], result["count"] = sent["id"], i+1
+	}
+	return result, nil
+}
+
+func (r *run) sendFile(a arguments) (object, error) {
+	path := r.dir + "-upload.bin"
+	if err := os.WriteFile(path, noise(a.Bytes), 0o600); err != nil {
+		return nil, err
+	}
+	return r.call(r.ctx, "send_file", object{"chat": a.Chat, "path": path})
+}
+
+// download fetches the file of the chat's first message without text, and compares it with what sendFile sent.
+func (r *run) download(a arguments) (object, error) {
+	history, err := r.history(r.ctx, a.Chat)
+	i := slices.IndexFunc(history, func(m message) bool { return m.Text == "" })
+	if i < 0 {
+		return nil, cmp.Or(err, errors.New("the chat has no file"))
+	}
+	path := r.dir + "-download.bin"
+	if _, err := r.call(r.ctx, "download", object{"chat": a.Chat, "seq": history[i].Seq, "path": path}); err != nil {
+		return nil, err
+	}
+	got, err := os.ReadFile(path)
+	if err == nil && !bytes.Equal(got, noise(a.Bytes)) {
+		err = fmt.Errorf("the %d downloaded bytes differ from the %d uploaded bytes", len(got), a.Bytes)
+	}
+	return nil, err
+}
+
+// noise returns the same random-looking bytes on every call.
+func noise(size int) []byte {
+	data := make([]byte, size)
+	_, _ = rand.NewChaCha8([32]byte{}).Read(data) // It never fails.
+	return data
+}
+
+// damage corrupts every file of the SDK's storage.
+func (r *run) damage(a arguments) (object, error) {
+	return nil, filepath.WalkDir(r.dir, func(path string, entry fs.DirEntry, err error) error {
+		if err != nil || !entry.Type().IsRegular() {
+			return err
+		}
+		data, err := os.ReadFile(path)
+		if err != nil {
+			return err
+		}
+		switch a.How {
+		case "overwrite":
+			return os.WriteFile(path, noise(len(data)), 0o600)
+		case "truncate":
+			return os.Truncate(path, int64(len(data)/2))
+		}
+		return fmt.Errorf("unknown damage %q", a.How)
+	})
+}
+
+// view returns the driver's state, with one timeline at the top level.
+func (r *run) view(a arguments) (object, error) {
+	s, raw, err := r.state(r.ctx)
+	if err != nil {
+		return nil, err
+	}
+	t := s.Timelines[a.Chat]
+	view := object{"messages": texts(t.Messages), "has_older": t.HasOlder, "typing": t.Typing}
+	maps.Copy(view, raw)
+	maps.DeleteFunc(s.Online, func(_ string, online bool) bool { return !online })
+	view["online"] = slices.Sorted(maps.Keys(s.Online))
+	view["updates"], err = r.checked()
+	return view, err
+}
+
+// connect keeps a user online until the scenario ends.
+func (r *run) connect(a arguments) (object, error) {
+	conn, _, err := websocket.DefaultDialer.DialContext(r.ctx, r.server.socketURL(), nil)
+	if err != nil {
+		return nil, err
+	}
+	r.sockets = append(r.sockets, conn)
+	token := r.server.token(identity{"main", a.User, runnerDevice}, time.Now().Add(time.Hour))
+	return nil, conn.WriteJSON(object{"id": 1, "connect": object{"token": token}})
+}
+
+func (r *run) callServer(a arguments) (response object, err error) {
+	id := identity{"main", cmp.Or(a.User, r.vars["bob"].(string)), cmp.Or(a.Device, runnerDevice)}
+	if a.Request == nil {
+		a.Request = object{}
+	}
+	err = r.server.callAs(r.ctx, id, a.Method, a.Request, &response)
+	return response, err
+}
+
+func (r *run) post(a arguments) (response object, err error) {
+	for _, text := range a.series() {
+		r.countSent(text)
+		request := object{"conversation_id": a.Chat, "content": object{"text": object{"text": text}}}
+		maps.Copy(request, a.Request)
+		if response, err = r.callServer(arguments{fault: fault{Method: "Messages.Send"}, User: a.User, Request: request}); err != nil {
+			return nil, err
+		}
+	}
+	return response, nil
+}
+
+func (r *run) flood(a arguments) (object, error) {
+	var workers sync.WaitGroup
+	errs := make([]error, floodWorkers)
+	for i := range floodWorkers {
+		workers.Go(func() {
+			_, errs[i] = r.post(arguments{Chat: a.Chat, Text: fmt.Sprint("flood", i), Count: (a.Count + i) / floodWorkers})
+		})
+	}
+	workers.Wait()
+	return nil, cmp.Or(errs...)
+}
+
+func (r *run) group(a arguments) (_ object, err error) {
+	members := []string{r.vars["bob"].(string), r.vars["ann"].(string)}
+	for len(members) < a.Members {
+		members = append(members, newUser("member"))
+	}
+	var id chatID
+	for i := 0; i < max(1, a.Count) && err == nil; i++ {
+		id, err = r.server.createGroup(r.ctx, a.Name, members...)
+	}
+	return object{"chat": id}, err
+}
+
+func (r *run) expireTokens(arguments) {
+	var expiry time.Time
+	r.proxy.locked(func() { r.proxy.tokenTTL, expiry = longTTL, r.proxy.shortExpiry })
+	time.Sleep(time.Until(expiry.Truncate(time.Second).Add(time.Second))) // Claims are in whole seconds.
+}
+
+// measureRate measures how often the client calls a method. A slow machine only lowers the result.
+func (r *run) measureRate(a arguments) (object, error) {
+	started, before := time.Now(), r.proxy.count(a.Method, 0)
+	time.Sleep(time.Second)
+	return object{"per_second": float64(r.proxy.count(a.Method, 0)-before) / time.Since(started).Seconds()}, nil
+}

@@ -1,0 +1,206 @@
+package kith
+
+import (
+	"cmp"
+	"maps"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"kith/sdk/go/api"
+)
+
+const (
+	maxCachedMessages = 200    // per chat, in the storage and for a chat without an open timeline
+	maxCachedChats    = 200    // less recent chats stay in the list, but keep only their last message
+	maxOpenMessages   = 20_000 // per open timeline
+	maxUnread         = 9999   // the server counts no further
+)
+
+// A Chat is an entry in the user's chat list.
+type Chat struct {
+	ID          uint64
+	Title       string          // the group's name, or the other user's
+	Unread      int             // 9,999 means 9,999 or more
+	LastMessage *Message        // nil if there is none
+	Dialog      *api.DialogItem // the type, settings, read markers and more
+}
+
+// Chats returns the chat list: pinned chats first, and then the most recent. It includes archived and hidden chats
+// and message requests. To separate them, check Dialog.Settings and Dialog.Side.
+func (c *Client) Chats() Observable[[]Chat] {
+	return Observable[[]Chat]{c, c.ctx, &c.chatsChanged, func() (list []Chat) {
+		for _, ch := range c.sortedChats() {
+			if d := ch.dialog; !d.GetState().GetDeleted() {
+				title := cmp.Or(d.GetInfo().GetName(), ch.peerName, titleUser(d))
+				list = append(list, Chat{d.ConversationId, title, int(d.GetState().GetUnread()), ch.lastMessage(), d})
+			}
+		}
+		return list
+	}}
+}
+
+// UnreadCount returns the number of unread messages, excluding muted, archived and hidden chats and message requests.
+func (c *Client) UnreadCount() Observable[int] {
+	return Observable[int]{c, c.ctx, &c.chatsChanged, func() (n int) {
+		now := c.opts.Now().UnixMilli()
+		for _, ch := range c.chats {
+			if s := ch.dialog.Settings; s.GetMutedUntil() <= now && !s.GetArchived() && !s.GetHidden() && !isRequest(ch.dialog) {
+				n += int(ch.dialog.GetState().GetUnread())
+			}
+		}
+		return n
+	}}
+}
+
+// isRequest reports whether a chat is a message request that the user has not accepted.
+func isRequest(d *api.DialogItem) bool { return d.Side == api.Side_ASKED }
+
+func (c *Client) sortedChats() []*chat {
+	pin := func(ch *chat) uint32 { return cmp.Or(ch.dialog.GetSettings().GetPinned(), math.MaxUint32) }
+	at := func(ch *chat) int64 { return cmp.Or(ch.dialog.GetState().GetLast().GetAt(), ch.dialog.JoinedAt) }
+	return slices.SortedFunc(maps.Values(c.chats), func(a, b *chat) int {
+		return cmp.Or(cmp.Compare(pin(a), pin(b)), cmp.Compare(at(b), at(a)), cmp.Compare(a.dialog.ConversationId, b.dialog.ConversationId))
+	})
+}
+
+// titleUser returns the user whose name is the chat's title, if any.
+func titleUser(d *api.DialogItem) string { return cmp.Or(d.GetPeer(), d.GetInfo().GetPageOf()) }
+
+func displayName(p *api.PersonItem) string {
+	contact := p.GetContactName()
+	return cmp.Or(strings.TrimSpace(contact.GetFirstName()+" "+contact.GetLastName()), strings.TrimSpace(p.FirstName+" "+p.LastName), p.Username)
+}
+
+// chatChanged applies the cache limit to a chat, notifies its watchers and schedules a save. c.mu must be held.
+func (c *Client) chatChanged(id uint64) {
+	limit := maxCachedMessages
+	if v := c.views[id]; v != nil {
+		limit = maxOpenMessages
+		c.matchSent(id, v)
+		v.changed.notify()
+	}
+	if ch := c.chats[id]; ch != nil {
+		ch.trim(limit)
+	}
+	c.chatsChanged.notify()
+	c.markUnsaved(chatKey(id))
+}
+
+// dropChat removes a chat from memory and from the storage. c.mu must be held.
+func (c *Client) dropChat(id uint64) {
+	delete(c.chats, id)
+	if v := c.views[id]; v != nil {
+		v.acknowledged = nil
+		clear(v.ids)
+	}
+	c.chatChanged(id)
+}
+
+// dropCache removes everything that a full sync can restore. c.mu must be held.
+func (c *Client) dropCache() {
+	for id := range c.chats {
+		c.dropChat(id)
+	}
+	for id := range c.views {
+		c.dropChat(id)
+	}
+	clear(c.lastSent)
+	c.cursor = syncCursor{}
+	c.markUnsaved(cursorKey)
+}
+
+// expire ends typing indicators. While offline, it also deletes disappearing messages by the device's clock.
+func (c *Client) expire() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for id, v := range c.views {
+		for user, at := range v.typing {
+			if time.Since(at) >= typingTTL {
+				c.setTyping(Event{ChatID: id, By: user}, false)
+			}
+		}
+	}
+	if c.status == Online {
+		return
+	}
+	now := c.opts.Now()
+	for id, ch := range c.chats {
+		changed := ch.expire(now)
+		if last := ch.lastMessage(); last != nil {
+			if preview := (messageLog{messages: []*Message{last}}); preview.expire(now) {
+				changed, ch.editState().Last = true, nil
+				if rest := slices.Concat(ch.messages, preview.messages); len(rest) > 0 {
+					ch.dialog.State.Last = rest[len(rest)-1].event()
+				}
+			}
+		}
+		if changed {
+			c.chatChanged(id)
+		}
+	}
+}
+
+// chat is the cached state of a conversation.
+type chat struct {
+	messageLog
+	dialog     *api.DialogItem // shared with callers, so it is replaced, never modified
+	peerName   string
+	unsentRead uint64    // a read marker that the server does not have yet, or 0
+	typedAt    time.Time // when the last typing signal was sent
+}
+
+func (ch *chat) lastMessage() *Message {
+	return messageOf(decodeEvent(ch.dialog.ConversationId, ch.dialog.GetState().GetLast()))
+}
+
+// editState replaces the dialog with a copy, and returns the copy's state.
+func (ch *chat) editState() *api.DialogState {
+	ch.dialog = proto.CloneOf(ch.dialog)
+	if ch.dialog.State == nil {
+		ch.dialog.State = &api.DialogState{}
+	}
+	return ch.dialog.State
+}
+
+// applyLive applies a live event. It reports false if the event is incomplete or follows a gap, and needs a sync.
+func (ch *chat) applyLive(e Event, me string) bool {
+	edit, isEdit := e.Body.(*api.MessageEdited)
+	_, isStub := e.Body.(*api.Stub)
+	if e.Seq > ch.through && (isStub || isEdit && edit.Message == nil || e.firstSeq() > ch.through+1) {
+		return false
+	}
+	ch.apply(e)
+	if head := ch.dialog.GetState().GetHead(); e.Seq <= head || e.firstSeq() > head+1 {
+		return e.Seq <= head
+	}
+	state := ch.editState()
+	state.Head = e.Seq
+	m := messageOf(e)
+	if m == nil {
+		return e.By != me // Sending an invisible message moves the read marker.
+	}
+	state.Last, state.Deleted = m.event(), false
+	if e.By == me {
+		state.Read, state.Unread, state.Mentions = e.Seq, 0, 0
+		return ch.dialog.GetInfo().GetSlowModeSeconds() == 0 && !state.RequestPending
+	}
+	state.Unread = min(state.Unread+1, maxUnread)
+	// Leave the special cases to the server: answered calls, mentions, and the user's own anonymous posts.
+	return m.Content.GetCall() == nil && len(m.Content.GetText().GetEntities()) == 0 && m.Details.RepliedBy != me && e.By != ""
+}
+
+// applyUnsentRead shows the effect of a read marker that the server does not have yet.
+func (ch *chat) applyUnsentRead() {
+	if ch.unsentRead <= ch.dialog.GetState().GetRead() {
+		return
+	}
+	state := ch.editState()
+	if state.Read = ch.unsentRead; state.Read >= ch.floor {
+		state.Unread = uint32(len(ch.after(state.Read)))
+		state.Mentions = min(state.Mentions, state.Unread)
+	}
+}

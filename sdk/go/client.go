@@ -1,0 +1,300 @@
+// Package kith is the Go SDK for the Kith chat server. It keeps a user's chats in sync, stores them for offline
+// use, and sends each message exactly once.
+//
+// Start with [Open]. Read [Client.Chats] and [Client.Timeline], write with [Client.Send], and use [Call] for
+// everything else. Clients and timelines are safe for concurrent use. The protobuf messages that they return are
+// shared, so do not modify them.
+//
+// Errors have the type [*Error], except that a canceled operation returns its context's error.
+//
+// The SDK does not implement end-to-end encryption, and refuses to send plaintext to an encrypted chat.
+package kith
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"errors"
+	"net/http"
+	"net/url"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"kith/sdk/go/api"
+	"kith/sdk/go/transport"
+)
+
+const (
+	// openTokenTimeout limits how long Open waits for a token before it shows the stored user's data.
+	openTokenTimeout = 3 * time.Second
+	// signOutTimeout limits how long SignOut waits for the server.
+	signOutTimeout = 5 * time.Second
+)
+
+// Options configures a [Client]. Set URL, and one of Token, GetToken and Auth.
+type Options struct {
+	// URL is the server's address, such as "https://chat.example.com".
+	URL string
+
+	// Token is a fixed token. When it expires, the status becomes [SignedOut].
+	Token string
+	// GetToken returns a new token from your backend. It is retried if it fails. To stop the client instead,
+	// return an [*Error] with [CodeUnauthorized].
+	GetToken func(context.Context) (string, error)
+	// Auth provides tokens from Kith's built-in sign-in.
+	Auth *Auth
+
+	// Storage holds the cache and the outbox. The default is in memory, and is lost on exit. A token for another
+	// user erases the cache, and sets the outbox aside until its user returns. The caller closes it after closing the client.
+	Storage Storage
+	// OnError receives the errors of background work, such as a full disk. It can be called concurrently, and
+	// before Open returns. It must not call Close or SignOut.
+	OnError func(*Error)
+
+	App       string           // the program's name in the user's list of devices
+	TLS       *tls.Config      // nil uses the system's defaults
+	MaxOutbox int              // the maximum number of pending and failed items; default 1,000
+	Now       func() time.Time // default time.Now
+	// MinBackoff and MaxBackoff bound the delay before a retry. The defaults are 500 ms and 20 s.
+	MinBackoff, MaxBackoff time.Duration
+}
+
+// Status is the state of a client's connection.
+type Status string
+
+// The values of [Client.Status].
+const (
+	Connecting Status = "connecting" // offline, and trying to connect
+	Syncing    Status = "syncing"    // connected, and fetching missed changes
+	Online     Status = "online"     // connected and up to date
+	SignedOut  Status = "signed_out" // stopped; sign in again, and open a new client
+	Closed     Status = "closed"
+)
+
+// A Client is one user's device.
+type Client struct {
+	opts    Options
+	http    *http.Client
+	ctx     context.Context // canceled when the client stops
+	cancel  context.CancelFunc
+	workers sync.WaitGroup // all exit when ctx is canceled
+	tokens  tokenCache
+	store   store
+	revoked atomic.Pointer[revocation]
+
+	needSync, needSend, needSave, needHistory, needSubscribe trigger
+
+	mu         sync.Mutex // guards the fields below, and everything that they point to
+	status     Status
+	owner      identity
+	conn       *transport.Conn // nil while offline
+	connErr    error
+	disconnect func() // ends the current connection and its workers
+	cursor     syncCursor
+	chats      map[uint64]*chat
+	outbox     []*queued         // oldest first
+	lastSent   map[uint64]uint64 // by chat, the seq of the last message that the outbox sent
+	views      map[uint64]*view
+	watched    map[string]*watchedUser
+	listeners  map[chan Event]bool
+	syncing    bool
+	duringSync []Event // live events, which may be newer than the running sync's responses
+	unsaved    changes
+
+	statusChanged, chatsChanged, outboxChanged notifier
+}
+
+// Open loads the stored chats and outbox, and connects in the background. It succeeds while offline.
+// ctx applies only to Open itself. Call [Client.Close] to stop the client.
+func Open(ctx context.Context, opts Options) (*Client, error) {
+	if err := opts.normalize(); err != nil {
+		return nil, err
+	}
+	c := newClient(opts)
+	if err := c.load(); err != nil {
+		c.cancel()
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, openTokenTimeout)
+	defer cancel()
+	// If GetToken fails, the app still needs a client to call SignOut.
+	if _, err := c.token(ctx); hasCode(err, CodeUnauthorized) && opts.GetToken == nil {
+		c.cancel()
+		return nil, err
+	}
+	c.expire()
+	c.workers.Go(c.stayConnected)
+	c.workers.Go(c.saveChanges)
+	c.workers.Go(c.runTimers)
+	return c, nil
+}
+
+func (o *Options) normalize() error {
+	if u, err := url.Parse(o.URL); err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
+		return newError(CodeInvalid, "%q is not a valid server URL; use a URL such as https://chat.example.com", o.URL)
+	}
+	if o.Auth != nil {
+		o.Token, o.GetToken = o.Auth.accessToken(), o.Auth.refresh
+	}
+	if o.Token == "" && o.GetToken == nil {
+		return newError(CodeInvalid, "one of Token, GetToken and Auth is required")
+	}
+	if o.Storage == nil {
+		o.Storage = &MemoryStorage{}
+	}
+	if o.Now == nil {
+		o.Now = time.Now
+	}
+	o.URL = strings.TrimSuffix(o.URL, "/")
+	o.MaxOutbox = cmp.Or(o.MaxOutbox, defaultMaxOutbox)
+	o.MinBackoff = cmp.Or(o.MinBackoff, defaultMinBackoff)
+	o.MaxBackoff = max(o.MinBackoff, cmp.Or(o.MaxBackoff, defaultMaxBackoff))
+	return nil
+}
+
+func newClient(opts Options) *Client {
+	c := &Client{
+		opts: opts, http: newHTTPClient(opts.TLS), status: Connecting, disconnect: func() {},
+		tokens:   tokenCache{lock: make(chan struct{}, 1), current: opts.Token},
+		store:    store{Storage: opts.Storage, moved: map[string][]byte{}},
+		needSync: newTrigger(), needSend: newTrigger(), needSave: newTrigger(), needHistory: newTrigger(), needSubscribe: newTrigger(),
+		chats: map[uint64]*chat{}, views: map[uint64]*view{},
+		watched: map[string]*watchedUser{}, listeners: map[chan Event]bool{}, unsaved: changes{}, lastSent: map[uint64]uint64{},
+	}
+	c.ctx, c.cancel = context.WithCancel(context.Background())
+	return c
+}
+
+func newHTTPClient(config *tls.Config) *http.Client {
+	return &http.Client{Transport: &http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: config, IdleConnTimeout: callTimeout}}
+}
+
+// UserID returns the signed-in user's ID. It is empty if the device has never had a token.
+func (c *Client) UserID() string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.owner.User
+}
+
+// Status returns the state of the connection.
+func (c *Client) Status() Observable[Status] {
+	return Observable[Status]{c, c.ctx, &c.statusChanged, func() Status { return c.status }}
+}
+
+// ConnectionError returns why the last connection failed or ended, or nil while connected. Being offline is normal,
+// so network and GetToken errors appear only here, and are not passed to Options.OnError.
+func (c *Client) ConnectionError() error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.connErr
+}
+
+// Close disconnects and saves the cache. Unsent items stay in the storage, and are sent after the next [Open].
+func (c *Client) Close() error {
+	c.stop(Closed)
+	c.workers.Wait()
+	c.http.CloseIdleConnections()
+	return c.save()
+}
+
+// SignOut signs this device out, stops the client, and erases the cache, the outbox and the [Auth] session.
+// If the server is unreachable, the data is still erased, but the device stays in the user's list of devices.
+func (c *Client) SignOut(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, signOutTimeout)
+	defer cancel()
+	c.clearMemory(false) // Before stopping, so that the watchers' final values are empty.
+	c.stop(SignedOut)
+	c.workers.Wait()
+	_ = c.withHTTP(ctx, func(h transport.HTTP) error { // Signing out must work offline.
+		claims, _ := parseClaims(h.Token) // withHTTP has checked the token.
+		req := &api.SignOutDeviceRequest{Which: &api.SignOutDeviceRequest_DeviceId{DeviceId: claims.Device}}
+		return h.Call(ctx, api.DevicesSignOut.Name, req, &api.SignOutDeviceResponse{})
+	})
+	return c.erase(false)
+}
+
+// A revocation is a sign-out by the server. See "Signing out" in docs/sdks.md.
+type revocation struct {
+	cause      *Error
+	keepOutbox bool
+}
+
+// revoke stops the client. The data is erased once the connection's workers have exited.
+func (c *Client) revoke(r revocation) {
+	c.revoked.Store(&r)
+	c.mu.Lock()
+	c.connErr = r.cause
+	c.mu.Unlock()
+	c.clearMemory(r.keepOutbox)
+	c.stop(SignedOut)
+}
+
+func (c *Client) eraseIfRevoked() {
+	if r := c.revoked.Load(); r != nil {
+		c.report(c.erase(r.keepOutbox))
+		c.report(r.cause)
+	}
+}
+
+// erase deletes the user's data from a stopped client.
+func (c *Client) erase(keepOutbox bool) error {
+	c.clearMemory(keepOutbox)
+	err := c.save()
+	if c.opts.Auth != nil {
+		err = errors.Join(err, c.opts.Auth.forget())
+	}
+	if file, ok := c.opts.Storage.(interface{ Purge() error }); ok {
+		err = errors.Join(err, storageError(file.Purge()))
+	}
+	return err
+}
+
+func (c *Client) clearMemory(keepOutbox bool) {
+	c.store.Lock()
+	defer c.store.Unlock()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if keepOutbox {
+		c.dropCache()
+	} else {
+		c.dropUser()
+	}
+}
+
+// stop sets a final status, and tells the workers to exit.
+func (c *Client) stop(status Status) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.status != Closed {
+		c.status = status
+	}
+	c.cancel()
+}
+
+// setStatus has no effect on a stopped client. c.mu must be held.
+func (c *Client) setStatus(status Status) {
+	if c.ctx.Err() == nil && c.status != status {
+		c.status = status
+		c.statusChanged.notify()
+	}
+}
+
+// stoppedError returns nil unless the client has stopped.
+func (c *Client) stoppedError() error {
+	switch c.Status().Get() {
+	case SignedOut:
+		return newError(CodeUnauthorized, "the user is signed out")
+	case Closed:
+		return newError(CodeInvalid, "the client is closed")
+	}
+	return nil
+}
+
+// report passes err, unless it is nil, to Options.OnError. No lock may be held.
+func (c *Client) report(err error) {
+	if err != nil && c.opts.OnError != nil {
+		c.opts.OnError(toError(err))
+	}
+}

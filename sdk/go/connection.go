@@ -1,0 +1,235 @@
+package kith
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"kith/sdk/go/transport"
+)
+
+// The disconnect codes that need special handling. See docs/requests.md.
+const (
+	closeTokenExpired = 3005
+	closeTooSlow      = 3502 // terminal in the protocol, but a poor network can cause it
+	closeSignedOut    = 4502
+	closeRestricted   = 4503
+)
+
+// A session is one connection.
+type session struct {
+	*Client
+	conn     *transport.Conn
+	explicit map[string]bool // the channels that updateSubscriptions has subscribed to
+}
+
+// stayConnected reconnects until the client stops.
+func (c *Client) stayConnected() {
+	defer c.eraseIfRevoked()
+	var known map[string]transport.Position
+	var lastCode Code
+	for failures := 0; c.ctx.Err() == nil; c.backOff(c.ctx, &failures) {
+		token, err := c.token(c.ctx)
+		if err == nil {
+			var synced bool
+			if synced, err = c.connect(token, &known); synced {
+				failures = 0
+			}
+			if closed, ok := errors.AsType[*transport.CloseError](err); ok && closed.Code == closeSignedOut {
+				c.revoke(revocation{cause: &Error{Code: CodeUnauthorized, Reason: "device_signed_out", Message: closed.Reason, cause: closed}})
+				return
+			}
+			// With the built-in sign-in, a refresh shows whether the session outlives a rejected token.
+			err = disconnectError(err)
+			if isTokenExpired(err) || c.opts.Auth != nil && hasCode(err, CodeUnauthorized) && toError(err).Reason != "" {
+				c.tokens.expired.Store(token)
+				continue
+			}
+		}
+		e := toError(err)
+		if c.ctx.Err() != nil {
+			return
+		}
+		c.mu.Lock()
+		c.connErr = e
+		c.mu.Unlock()
+		if !e.Retryable && e.Code != lastCode {
+			c.report(e)
+		}
+		if lastCode = e.Code; e.Code == CodeUnauthorized {
+			c.stop(SignedOut)
+		}
+	}
+}
+
+// disconnectError converts the server's disconnect codes to errors.
+func disconnectError(err error) error {
+	closed, ok := errors.AsType[*transport.CloseError](err)
+	switch {
+	case !ok || closed.Code == closeTooSlow:
+		return err
+	case closed.Code == closeTokenExpired:
+		return &Error{Code: CodeUnauthorized, Reason: "token_expired", Message: closed.Reason, cause: closed}
+	case closed.Code == closeRestricted:
+		return newError(CodeRestricted, "%w", closed)
+	case closed.Terminal():
+		return newError(CodeUnauthorized, "%w", closed)
+	}
+	return err
+}
+
+// connect runs one connection until it closes, so err is never nil. It updates known for the next connection.
+func (c *Client) connect(token string, known *map[string]transport.Position) (synced bool, err error) {
+	ctx, cancel := context.WithCancel(c.ctx)
+	defer cancel()
+	conn, err := c.dial(ctx, token, *known)
+	if err != nil {
+		return false, err
+	}
+	claims, _ := parseClaims(token) // Client.token has checked it.
+	c.mu.Lock()
+	if c.owner == claims.identity {
+		c.conn, c.connErr, c.disconnect = conn, nil, cancel
+		c.setStatus(Syncing)
+	} else {
+		cancel()
+	}
+	c.mu.Unlock()
+
+	s := &session{c, conn, map[string]bool{}}
+	var workers sync.WaitGroup // All exit when ctx is canceled.
+	workers.Go(func() { c.work(ctx, c.needSync, syncPause, c.sync) })
+	workers.Go(func() { c.work(ctx, c.needHistory, 0, c.fillTimelines) })
+	workers.Go(func() { c.work(ctx, c.needSubscribe, 0, s.updateSubscriptions) })
+	workers.Go(func() { c.sendOutbox(ctx) })
+	workers.Go(func() { s.refreshTokens(ctx, token) })
+	select {
+	case <-conn.Done():
+	case <-ctx.Done():
+	}
+	cancel()
+	c.mu.Lock()
+	synced, c.conn = c.status == Online, nil
+	c.setStatus(Connecting)
+	c.mu.Unlock()
+	conn.Close()
+	<-conn.Done()
+	workers.Wait()
+	*known = conn.Positions()
+	maps.DeleteFunc(*known, func(channel string, _ transport.Position) bool {
+		return s.explicit[channel] || strings.HasPrefix(channel, userChannel)
+	})
+	if len(*known) > maxRecoveredChannels {
+		*known = nil
+	}
+	return synced, conn.Err()
+}
+
+// maxRecoveredChannels keeps the connect command below the size limit. With more channels, the client only syncs.
+const maxRecoveredChannels = 500
+
+func (c *Client) dial(ctx context.Context, token string, known map[string]transport.Position) (*transport.Conn, error) {
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	return transport.Dial(ctx, transport.Config{
+		URL:   "ws" + c.opts.URL[len("http"):] + "/connection/websocket",
+		Token: token, App: c.opts.App, TLS: c.opts.TLS, Known: known,
+		Publication: func(channel string, _ uint64, data []byte) { c.receive(channel, data) },
+		Signal:      func(data []byte) { c.receive("", data) },
+		Subscribed: func(channel string, s transport.Subscription) {
+			if strings.HasPrefix(channel, userChannel) {
+				c.receive(channel, s.Data)
+			} else {
+				c.needSync.fire()
+			}
+		},
+		Unsubscribed: func(string, string) { c.needSync.fire() },
+	})
+}
+
+// refreshTokens replaces the connection's token before it expires. If that fails, the server closes the connection
+// on expiry, and stayConnected tries again.
+func (s *session) refreshTokens(ctx context.Context, token string) {
+	for s.opts.GetToken != nil && s.conn.TokenTTL() > 0 && sleep(ctx, s.conn.TokenTTL()/10*9) {
+		s.tokens.expired.Store(token)
+		var err error
+		if token, err = s.token(ctx); err != nil || s.conn.Refresh(ctx, token) != nil {
+			return
+		}
+	}
+}
+
+// updateSubscriptions subscribes to the watched users and the open large chats, and unsubscribes from the rest.
+func (s *session) updateSubscriptions(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	wanted, active := s.wantedChannels(), s.conn.Positions()
+	for channel := range s.explicit {
+		if wanted[channel] {
+			continue
+		}
+		if err := s.conn.Unsubscribe(ctx, channel); isRetryable(err) {
+			return err
+		}
+		delete(s.explicit, channel)
+	}
+	for channel := range wanted {
+		if _, ok := active[channel]; ok {
+			continue
+		}
+		err := s.conn.Subscribe(ctx, channel, transport.Position{})
+		if isRetryable(err) {
+			return err
+		}
+		if !s.explicit[channel] && !hasCode(err, CodeConflict) { // A conflict means "already subscribed".
+			s.report(err)
+		}
+		s.explicit[channel] = true
+	}
+	return nil
+}
+
+func (s *session) wantedChannels() map[string]bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	wanted := map[string]bool{}
+	for id, w := range s.watched {
+		if w.watchers > 0 {
+			wanted[userChannel+id] = true
+		} else {
+			delete(s.watched, id)
+		}
+	}
+	for id, ch := range s.chats {
+		channel, large := chatChannel+strconv.FormatUint(id, 10), ch.dialog.GetInfo().GetLarge()
+		if large && s.views[id] != nil || !large && s.explicit[channel] { // A chat that became small must stay subscribed.
+			wanted[channel] = true
+		}
+	}
+	return wanted
+}
+
+const (
+	// tickInterval is the precision of typing indicators, and of disappearing messages while offline.
+	tickInterval = time.Second
+	// largeChatPollTicks is the interval between syncs for large chats, which push events only while open.
+	largeChatPollTicks = 60
+)
+
+func (c *Client) runTimers() {
+	for tick := 1; sleep(c.ctx, tickInterval); tick++ {
+		c.expire()
+		if tick%largeChatPollTicks != 0 {
+			continue
+		}
+		for _, chat := range c.Chats().Get() {
+			if chat.Dialog.GetInfo().GetLarge() {
+				c.needSync.fire()
+			}
+		}
+	}
+}

@@ -1,0 +1,194 @@
+package kith
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"kith/sdk/go/api"
+	"kith/sdk/go/transport"
+)
+
+const (
+	// maxTransferFailures limits the consecutive attempts of a transfer that make no progress.
+	maxTransferFailures = 5
+	// stallTimeout ends an attempt that moves no data. It allows time for the server to process an image.
+	stallTimeout = time.Minute
+)
+
+// A File is a local file to upload.
+type File struct {
+	Path string
+	Name string // default: the last element of Path
+	Type string // the MIME type; default: detected by the server
+	// Ref is optional, and resumes an upload of the same file. See [Client.Upload].
+	Ref string
+}
+
+// upload is a file, and the properties that show whether it has changed.
+type upload struct {
+	File
+	Size     int64
+	Modified time.Time
+}
+
+// SendFile queues a message with a file, like [Client.Send]. The upload resumes after lost connections and restarts,
+// so the file must stay unchanged until the message is sent. Later messages in the chat wait for it.
+//
+// If content is nil, the file is sent as a document. Otherwise, content is an image, a video, a voice message or a
+// document whose Media is &api.Media{}, which the SDK fills in.
+func (c *Client) SendFile(chatID uint64, file File, content *api.Content) (id string, err error) {
+	u, err := newUpload(file)
+	if err != nil {
+		return "", err
+	}
+	content = cmp.Or(content, &api.Content{Type: &api.Content_File{File: &api.File{Name: u.Name, Media: &api.Media{}}}})
+	if mediaOf(content) == nil {
+		return "", newError(CodeInvalid, "the content has no Media for the file")
+	}
+	return c.enqueue(api.MessagesSend.MethodInfo, &api.SendRequest{ConversationId: chatID, Content: content}, &u)
+}
+
+// Upload uploads a file, such as a profile photo, and returns its ref. It resumes after brief network failures. If it
+// fails after the upload has started, it still returns the ref: set File.Ref to continue later.
+func (c *Client) Upload(ctx context.Context, file File) (ref string, err error) {
+	u, err := newUpload(file)
+	if err == nil {
+		err = c.upload(ctx, &u, func() error { return nil })
+	}
+	return u.Ref, publicError(ctx, err)
+}
+
+// Download writes a sent message's file to w. It resumes after brief network failures.
+func (c *Client) Download(ctx context.Context, w io.Writer, m Message) error {
+	if mediaOf(m.Content).GetRef() == "" {
+		return newError(CodeInvalid, "the message has no file")
+	}
+	return c.DownloadRef(ctx, w, mediaOf(m.Content).Ref, url.Values{"conversation_id": {fmt.Sprint(m.ChatID)}, "seq": {fmt.Sprint(m.Seq)}})
+}
+
+// DownloadRef is like [Client.Download] for any file, such as a thumbnail, a profile photo or part of an album.
+// See docs/files.md for the query parameters.
+func (c *Client) DownloadRef(ctx context.Context, w io.Writer, ref string, query url.Values) error {
+	var offset int64
+	return publicError(ctx, c.transfer(ctx, &offset, func(ctx context.Context, h transport.HTTP, progress io.Writer) error {
+		body, err := h.Download(ctx, "/v1/files/"+url.PathEscape(ref)+"?"+query.Encode(), offset)
+		if err != nil {
+			return err
+		}
+		n, err := io.Copy(writerFunc(func(p []byte) (int, error) {
+			n, err := w.Write(p)
+			return n, storageError(err)
+		}), io.TeeReader(body, progress))
+		offset += n
+		return errors.Join(err, body.Close())
+	}))
+}
+
+func newUpload(file File) (u upload, err error) {
+	if file.Path, err = filepath.Abs(file.Path); err != nil {
+		return u, newError(CodeInvalid, "%w", err)
+	}
+	info, err := os.Stat(file.Path)
+	if err != nil {
+		return u, newError(CodeInvalid, "%w", err)
+	}
+	if !info.Mode().IsRegular() {
+		return u, newError(CodeInvalid, "%s is not a regular file", file.Path)
+	}
+	file.Name = cmp.Or(file.Name, info.Name())
+	return upload{file, info.Size(), info.ModTime()}, nil
+}
+
+// uploadItem uploads an outbox item's file. It stops if the item is discarded.
+func (c *Client) uploadItem(ctx context.Context, q *queued) (ref string, err error) {
+	if err := c.refusePlaintext(ctx, q.Method, q.request); err != nil {
+		return "", err
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	go func() { // Exits when ctx is canceled.
+		for gone := range (Observable[bool]{c, c.ctx, &c.outboxChanged, func() bool { return c.findItem(q.ID) == nil }}).Watch(ctx) {
+			if gone {
+				cancel()
+			}
+		}
+	}()
+	u := *q.Upload
+	err = c.upload(ctx, &u, func() error {
+		_, err := c.updateItem(q.ID, func(q *queued) { q.Upload = new(u) })
+		return err
+	})
+	return u.Ref, err
+}
+
+// upload sends the part of a file that the server lacks. It calls created after it sets u.Ref.
+func (c *Client) upload(ctx context.Context, u *upload, created func() error) error {
+	file, err := os.Open(u.Path)
+	if err != nil {
+		return newError(CodeInvalid, "%w", err)
+	}
+	defer func() { _ = file.Close() }() // The file was only read.
+	var offset int64
+	return c.transfer(ctx, &offset, func(ctx context.Context, h transport.HTTP, progress io.Writer) (err error) {
+		if info, err := file.Stat(); err != nil || info.Size() != u.Size || !info.ModTime().Equal(u.Modified) {
+			return newError(CodeInvalid, "%s changed before it was uploaded", u.Path)
+		}
+		if u.Ref != "" {
+			offset, err = h.UploadOffset(ctx, "/v1/uploads/"+u.Ref)
+		}
+		if u.Ref == "" || hasCode(err, CodeNotFound) || hasCode(err, CodeExpired) {
+			if u.Ref, err = h.CreateUpload(ctx, u.Size, map[string]string{"filename": u.Name, "filetype": u.Type}); err == nil {
+				err = created()
+			}
+		}
+		if err == nil && offset < u.Size {
+			rest := io.NewSectionReader(file, offset, u.Size-offset)
+			err = h.AppendUpload(ctx, "/v1/uploads/"+u.Ref, offset, rest.Size(), io.TeeReader(rest, progress))
+		}
+		resumable := []int{http.StatusRequestTimeout, http.StatusConflict, http.StatusLocked, http.StatusInsufficientStorage}
+		if e, ok := errors.AsType[*transport.Error](err); ok && slices.Contains(resumable, e.Status) {
+			return newError(CodeOverloaded, "%w", err)
+		}
+		return err
+	})
+}
+
+// transfer repeats attempt while it fails with retryable errors and *offset grows. An attempt is canceled if it writes
+// nothing to progress for stallTimeout.
+func (c *Client) transfer(ctx context.Context, offset *int64, attempt func(ctx context.Context, h transport.HTTP, progress io.Writer) error) error {
+	for failures, reached := 0, int64(0); ; c.backOff(ctx, &failures) {
+		if err := cmp.Or(ctx.Err(), c.stoppedError()); err != nil {
+			return err
+		}
+		err := c.withHTTP(ctx, func(h transport.HTTP) error {
+			ctx, cancel := context.WithCancel(ctx)
+			defer cancel()
+			defer context.AfterFunc(c.ctx, cancel)()
+			stall := time.AfterFunc(stallTimeout, cancel)
+			defer stall.Stop()
+			return attempt(ctx, h, writerFunc(func(p []byte) (int, error) {
+				stall.Reset(stallTimeout)
+				return len(p), nil
+			}))
+		})
+		if *offset > reached {
+			failures, reached = 0, *offset
+		}
+		if !isRetryable(err) || failures == maxTransferFailures {
+			return err
+		}
+	}
+}
+
+type writerFunc func([]byte) (int, error)
+
+func (f writerFunc) Write(p []byte) (int, error) { return f(p) }

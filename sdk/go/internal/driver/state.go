@@ -1,0 +1,86 @@
+package main
+
+import (
+	"errors"
+	"iter"
+	"maps"
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
+	kith "kith/sdk/go"
+)
+
+func (d *driver) state() object {
+	c := d.client
+	status := c.Status().Get() // Read it first, so that "online" implies that the rest is in sync.
+	var chats, outbox []object
+	for _, item := range c.Outbox().Items().Get() {
+		outbox = append(outbox, object{"id": item.ID, "status": item.Status, "error": errorJSON(item.Error)})
+	}
+	for _, chat := range c.Chats().Get() {
+		entry := object{"id": chat.ID, "title": chat.Title, "unread": chat.Unread}
+		if chat.LastMessage != nil {
+			entry["last_text"] = chat.LastMessage.Text
+		}
+		chats = append(chats, entry)
+	}
+	timelines, online := map[uint64]object{}, object{}
+	for id, t := range d.timelines {
+		timelines[id] = object{"has_older": t.HasOlder().Get(), "typing": t.Typing().Get(), "messages": messagesJSON(t.Messages().Get())}
+	}
+	for id, card := range d.users {
+		online[id] = card.Get().GetPresence().GetOnline()
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return object{
+		"user_id": c.UserID(), "status": status, "unread_count": c.UnreadCount().Get(), "chats": chats, "timelines": timelines,
+		"outbox": outbox, "online": online, "errors": d.errors, "events": slices.Sorted(maps.Keys(d.events)),
+	}
+}
+
+type message struct {
+	ID     string          `json:"id"`
+	Seq    uint64          `json:"seq,omitempty"`
+	Sender string          `json:"sender"`
+	Text   string          `json:"text"`
+	Status kith.SendStatus `json:"status"`
+	Error  object          `json:"error,omitempty"`
+}
+
+func messagesJSON(messages []kith.Message) []message {
+	list := make([]message, len(messages))
+	for i, m := range messages {
+		list[i] = message{m.ID, m.Seq, m.Sender, m.Text, m.Status, errorJSON(m.Error)}
+	}
+	return list
+}
+
+// errorJSON returns nil for a nil *kith.Error.
+func errorJSON(err error) object {
+	e, ok := errors.AsType[*kith.Error](err)
+	switch {
+	case !ok:
+		return object{"code": "untyped", "message": err.Error()}
+	case e == nil:
+		return nil
+	}
+	return object{"code": e.Code, "reason": e.Reason, "params": e.Params, "retryable": e.Retryable, "message": e.Message}
+}
+
+func (d *driver) recordError(err *kith.Error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.errors = append(d.errors, errorJSON(err))
+}
+
+func (d *driver) recordEvents(events iter.Seq2[kith.Event, error]) {
+	for e := range events {
+		if e.Body != nil {
+			d.mu.Lock()
+			d.events[string(proto.MessageName(e.Body).Name())] = true
+			d.mu.Unlock()
+		}
+	}
+}

@@ -1,0 +1,151 @@
+package kith
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/emptypb"
+
+	"kith/sdk/go/api"
+)
+
+const (
+	// retryWindow is how long a retry is safe: the server remembers request IDs for 24 hours, less a margin.
+	retryWindow = 23 * time.Hour
+	// maxSendingChats limits the chats that send at the same time.
+	maxSendingChats = 16
+)
+
+// sendOutbox sends each chat's first pending item until ctx is done. It starts after the first sync, which tells it
+// where each log ends and which chats are encrypted.
+func (c *Client) sendOutbox(ctx context.Context) {
+	var senders sync.WaitGroup
+	defer senders.Wait()
+	busy := map[uint64]bool{} // by chat; guarded by c.mu
+	c.work(ctx, c.needSend, 0, func(ctx context.Context) error {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		for _, q := range c.outbox {
+			chatID := chatOf(q.request)
+			if ctx.Err() != nil || c.status != Online || q.Error != nil || busy[chatID] || len(busy) == maxSendingChats {
+				continue
+			}
+			busy[chatID] = true
+			senders.Go(func() {
+				c.deliver(ctx, q.ID)
+				c.mu.Lock()
+				defer c.mu.Unlock()
+				delete(busy, chatID)
+				c.needSend.fire()
+			})
+		}
+		return nil
+	})
+}
+
+// deliver sends an item until it succeeds, fails permanently or is discarded, or until ctx is done.
+func (c *Client) deliver(ctx context.Context, id string) {
+	for failures := 0; ctx.Err() == nil; c.backOff(ctx, &failures) {
+		seq, err := c.attempt(ctx, id)
+		if err == nil || ctx.Err() == nil && !shouldWait(err) {
+			c.finish(id, seq, err)
+			return
+		}
+		if failures == 0 && hasCode(err, CodeStorage) {
+			c.report(err)
+		}
+	}
+}
+
+// shouldWait reports whether an error is caused by the network, the device or the session, and not by the request.
+func shouldWait(err error) bool {
+	return isRetryable(err) || hasCode(err, CodeStorage) || hasCode(err, CodeUnauthorized) || hasCode(err, CodeRestricted)
+}
+
+// attempt sends an item once. For a message, it returns the seq.
+func (c *Client) attempt(ctx context.Context, id string) (seq uint64, err error) {
+	q, err := c.prepare(ctx, id)
+	if q == nil || err != nil {
+		return 0, err
+	}
+	if c.opts.Now().Sub(q.SentAt) > retryWindow {
+		return 0, newError(CodeExpired, "the request may have been sent, and is too old to retry safely")
+	}
+	sent := &api.SendResponse{}
+	var resp proto.Message = sent
+	if q.Method.Name != api.MessagesSend.Name {
+		resp = &emptypb.Empty{}
+	}
+	err = c.call(ctx, q.Method, q.request, resp)
+	return sent.Seq, err
+}
+
+// prepare uploads an item's file, and records the first attempt. It returns nil if the item is gone. If the storage
+// is full, the item must wait: without the record, it could be sent again after the server forgets its ID.
+func (c *Client) prepare(ctx context.Context, id string) (*queued, error) {
+	c.mu.Lock()
+	q := c.findItem(id)
+	restored := q != nil && q.After > c.headOf(q)
+	c.mu.Unlock()
+	switch {
+	case restored && !q.SentAt.IsZero():
+		return c.updateItem(id, func(q *queued) { q.After = c.headOf(q) })
+	case q == nil || !q.SentAt.IsZero():
+		return q, nil
+	}
+	req := q.request
+	if q.Upload != nil {
+		ref, err := c.uploadItem(ctx, q)
+		if err != nil {
+			return nil, err
+		}
+		req = proto.Clone(req)
+		mediaOf(req.(*api.SendRequest).Content).Ref = ref
+	}
+	if err := ctx.Err(); err != nil {
+		return nil, err
+	}
+	return c.updateItem(id, func(q *queued) {
+		// Round strips the monotonic clock, which may stop while the device sleeps.
+		q.SentAt, q.After, q.request = c.opts.Now().Round(0), c.headOf(q), req
+	})
+}
+
+// headOf returns the last known seq of an item's chat. c.mu must be held.
+func (c *Client) headOf(q *queued) uint64 {
+	return max(c.logOf(chatOf(q.request)).through, c.lastSent[chatOf(q.request)])
+}
+
+// finish records an item's result. The result is stored with the next write, which saves an fsync per message. After
+// a crash before that write, the item is sent again with the same request ID.
+func (c *Client) finish(id string, seq uint64, err error) {
+	c.store.Lock()
+	defer c.store.Unlock()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	q := c.findItem(id)
+	if q == nil {
+		return
+	}
+	q = new(*q)
+	c.markUnsaved(outboxPrefix + id)
+	if err != nil {
+		q.Error = toError(err)
+		c.setItem(id, q)
+		return
+	}
+	c.setItem(id, nil)
+	if seq == 0 {
+		return
+	}
+	chatID := chatOf(q.request)
+	q.seq, c.lastSent[chatID] = seq, seq
+	if v := c.views[chatID]; v != nil {
+		v.acknowledged = append(v.acknowledged, q)
+		c.matchSent(chatID, v)
+	} else if ch := c.chats[chatID]; ch != nil && ch.dialog.GetInfo().GetLarge() {
+		c.needSync.fire() // No event will arrive.
+	}
+}

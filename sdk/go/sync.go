@@ -1,0 +1,154 @@
+package kith
+
+import (
+	"context"
+	"time"
+
+	"kith/sdk/go/api"
+)
+
+const (
+	// syncPause is the minimum time between syncs. Other users' events trigger syncs, and must not be able to
+	// exhaust this user's rate limit.
+	syncPause = 250 * time.Millisecond
+	// syncEvents is how many missed events a sync fetches per chat. After a longer gap, the cached messages are dropped.
+	syncEvents = 100
+)
+
+// syncCursor is the position up to which the cache has all changes.
+type syncCursor struct {
+	Token   string
+	Partial bool // more pages follow
+}
+
+// sync sends the pending read markers, and fetches all changes since the cursor.
+func (c *Client) sync(ctx context.Context) error {
+	// Wait for the first sync, because a marker's seq means something else on a restored server.
+	var markerErr error
+	if c.Status().Get() == Online {
+		markerErr = c.sendReadMarkers(ctx)
+	}
+	c.mu.Lock()
+	cursor := c.cursor
+	c.syncing = true
+	c.mu.Unlock()
+	defer func() {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.syncing, c.duringSync = false, nil
+	}()
+	// An interrupted sync ends at the time when it began, so another must follow it.
+	for resumed := cursor.Partial; ; {
+		page, err := Call(ctx, c, api.DialogsSync, &api.SyncRequest{Token: cursor.Token, Events: syncEvents, People: true})
+		if err != nil && toError(err).Reason == "invalid_sync_token" && cursor.Token != "" {
+			page, err = &api.SyncResponse{Reset_: true, More: true}, nil
+		}
+		if err != nil {
+			return err
+		}
+		done := !page.More && !resumed
+		if c.applyPage(ctx, page, done); done {
+			return markerErr
+		}
+		cursor.Token, resumed = page.Token, resumed && page.More
+	}
+}
+
+func (c *Client) applyPage(ctx context.Context, page *api.SyncResponse, done bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if ctx.Err() != nil { // The page may belong to the previous user.
+		return
+	}
+	if page.Reset_ {
+		c.dropCache()
+	}
+	names := map[string]string{}
+	for _, card := range page.People {
+		names[card.UserId] = displayName(card)
+	}
+	for _, change := range page.Dialogs {
+		if change.Left || change.Dialog == nil {
+			c.dropChat(change.Dialog.GetConversationId())
+		} else {
+			c.applyChange(change, names)
+		}
+	}
+	c.cursor = syncCursor{page.Token, page.More}
+	c.markUnsaved(cursorKey)
+	if !done {
+		return
+	}
+	c.setStatus(Online)
+	c.needSend.fire()
+	c.needHistory.fire()
+	c.needSubscribe.fire()
+	for _, ch := range c.chats {
+		if ch.unsentRead > 0 {
+			c.needSync.fire()
+		}
+	}
+}
+
+// applyChange applies one chat's part of a sync response. c.mu must be held.
+func (c *Client) applyChange(change *api.SyncedDialog, names map[string]string) {
+	id := change.Dialog.ConversationId
+	ch, known := c.chats[id]
+	if !known {
+		ch = &chat{}
+		c.chats[id] = ch
+	}
+	ch.dialog = change.Dialog
+	if name, ok := names[titleUser(ch.dialog)]; ok {
+		ch.peerName = name
+	}
+	start := change.Through
+	if len(change.Events) > 0 {
+		start = decodeEvent(id, change.Events[0]).firstSeq() - 1
+	}
+	// Omitted events leave no gap if they already arrived live.
+	if !known || change.Reset_ || change.More && start > ch.through {
+		ch.restart(start)
+	}
+	for _, e := range change.Events {
+		ch.apply(decodeEvent(id, e))
+	}
+	ch.through = max(ch.through, change.Through)
+	for _, e := range c.duringSync {
+		if e.ChatID == id && !ch.applyLive(e, c.owner.User) {
+			c.needSync.fire()
+		}
+	}
+	for _, seq := range change.Hidden {
+		ch.remove(seq, seq)
+	}
+	if ch.dialog.GetInfo().GetType() == api.Conversation_TRIBE { // Access to posts can change, so they must not be cached.
+		ch.messages, ch.floor = nil, 0
+	}
+	ch.applyUnsentRead()
+	c.chatChanged(id)
+}
+
+func (c *Client) sendReadMarkers(ctx context.Context) error {
+	markers := map[uint64]uint64{}
+	c.mu.Lock()
+	for id, ch := range c.chats {
+		if ch.unsentRead > 0 {
+			markers[id] = ch.unsentRead
+		}
+	}
+	c.mu.Unlock()
+	for id, seq := range markers {
+		_, err := Call(ctx, c, api.ReceiptsMarkRead, &api.MarkReadRequest{ConversationId: id, Seq: seq})
+		if shouldWait(err) || ctx.Err() != nil {
+			return err
+		}
+		c.mu.Lock()
+		if ch := c.chats[id]; ch != nil && ch.unsentRead == seq {
+			ch.unsentRead = 0
+			c.markUnsaved(chatKey(id))
+		}
+		c.mu.Unlock()
+	}
+	return nil
+}

@@ -1,0 +1,80 @@
+package transport
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/url"
+	"time"
+
+	"github.com/gorilla/websocket"
+)
+
+// A socket is a stream of length-prefixed frames. Each Write must be one whole frame.
+type socket interface {
+	io.ReadWriteCloser
+	SetReadDeadline(time.Time) error
+	SetWriteDeadline(time.Time) error
+}
+
+func dialSocket(ctx context.Context, cfg Config) (s socket, err error) {
+	u, err := url.Parse(cfg.URL)
+	isAddress := err == nil && u.Port() != "" && u.Path == ""
+	switch {
+	case isAddress && u.Scheme == "tcp":
+		s, err = new(net.Dialer).DialContext(ctx, "tcp", u.Host)
+	case isAddress && u.Scheme == "tls":
+		s, err = (&tls.Dialer{Config: cfg.TLS}).DialContext(ctx, "tcp", u.Host)
+	case err == nil && (u.Scheme == "ws" || u.Scheme == "wss") && u.Host != "":
+		s, err = dialWebSocket(ctx, cfg)
+	default:
+		return nil, fmt.Errorf("%q is not a valid server URL; use a URL such as ws://127.0.0.1:8000/connection/websocket or tcp://127.0.0.1:8003", cfg.URL)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrUnreachable, err)
+	}
+	return s, nil
+}
+
+// A webSocket presents WebSocket messages as a stream. They contain the same frames as a TCP connection.
+type webSocket struct {
+	*websocket.Conn
+	message io.Reader // the rest of the current message, or nil
+}
+
+func dialWebSocket(ctx context.Context, cfg Config) (socket, error) {
+	stop := func() bool { return false }
+	dialer := websocket.Dialer{Proxy: http.ProxyFromEnvironment, TLSClientConfig: cfg.TLS, Subprotocols: []string{"centrifuge-protobuf"}}
+	dialer.NetDial = func(network, address string) (net.Conn, error) {
+		conn, err := new(net.Dialer).DialContext(ctx, network, address)
+		if err == nil {
+			stop = context.AfterFunc(ctx, func() { _ = conn.Close() }) // The library ignores cancellation during the handshake.
+		}
+		return conn, err
+	}
+	conn, _, err := dialer.DialContext(ctx, cfg.URL, nil)
+	stop()
+	return &webSocket{Conn: conn}, err
+}
+
+func (w *webSocket) Read(p []byte) (n int, err error) {
+	for n == 0 && err == nil {
+		if w.message == nil {
+			_, w.message, err = w.NextReader()
+		} else if n, err = w.message.Read(p); err == io.EOF {
+			w.message, err = nil, nil
+		}
+	}
+	if closed, ok := errors.AsType[*websocket.CloseError](err); ok && closed.Code != websocket.CloseAbnormalClosure {
+		err = &CloseError{uint32(closed.Code), closed.Text}
+	}
+	return n, err
+}
+
+func (w *webSocket) Write(frame []byte) (int, error) {
+	return len(frame), w.WriteMessage(websocket.BinaryMessage, frame)
+}

@@ -1,0 +1,494 @@
+package kith.sdk
+
+import com.google.protobuf.MessageLite
+import java.io.File
+import kith.api.v1.Activity
+import kith.api.v1.Api
+import kith.api.v1.Content
+import kith.api.v1.Conversation
+import kith.api.v1.DeleteRequest
+import kith.api.v1.EditRequest
+import kith.api.v1.HistoryRequest
+import kith.api.v1.Image
+import kith.api.v1.Method
+import kith.api.v1.OpenDirectRequest
+import kith.api.v1.PersonItem
+import kith.api.v1.PushAddress
+import kith.api.v1.RegisterPushRequest
+import kith.api.v1.Reply
+import kith.api.v1.RevokeRequest
+import kith.api.v1.SendRequest
+import kith.api.v1.Side
+import kith.api.v1.SignOutDeviceRequest
+import kith.api.v1.TypeRequest
+import kith.sdk.Connection.Ending
+import kith.sdk.stored.StoredUpload
+import kotlin.time.Duration.Companion.seconds
+import kotlinx.coroutines.CancellationException
+import kotlinx.coroutines.CoroutineExceptionHandler
+import kotlinx.coroutines.CoroutineScope
+import kotlinx.coroutines.Dispatchers
+import kotlinx.coroutines.NonCancellable
+import kotlinx.coroutines.SupervisorJob
+import kotlinx.coroutines.async
+import kotlinx.coroutines.cancelAndJoin
+import kotlinx.coroutines.channels.BufferOverflow
+import kotlinx.coroutines.currentCoroutineContext
+import kotlinx.coroutines.delay
+import kotlinx.coroutines.ensureActive
+import kotlinx.coroutines.flow.Flow
+import kotlinx.coroutines.flow.MutableSharedFlow
+import kotlinx.coroutines.flow.MutableStateFlow
+import kotlinx.coroutines.flow.SharedFlow
+import kotlinx.coroutines.flow.StateFlow
+import kotlinx.coroutines.flow.asSharedFlow
+import kotlinx.coroutines.flow.asStateFlow
+import kotlinx.coroutines.flow.emitAll
+import kotlinx.coroutines.flow.filterNotNull
+import kotlinx.coroutines.flow.first
+import kotlinx.coroutines.flow.flow
+import kotlinx.coroutines.flow.flowOn
+import kotlinx.coroutines.launch
+import kotlinx.coroutines.sync.Mutex
+import kotlinx.coroutines.sync.withLock
+import kotlinx.coroutines.withContext
+import kotlinx.coroutines.withTimeout
+import kotlinx.coroutines.withTimeoutOrNull
+
+/**
+ * One user's connection to Kith, with their chats and outbox. Create it with [open].
+ *
+ * All members are safe to use from any thread, including Android's main thread. Failures are thrown as [KithError].
+ */
+class KithClient private constructor(
+    url: String,
+    internal val storage: Storage,
+    getToken: (suspend () -> String)?,
+    private val auth: KithAuth?,
+    internal val options: KithOptions,
+) {
+    // All mutable state is confined to this dispatcher, so code between suspension points is atomic.
+    private val dispatcher = Dispatchers.IO.limitedParallelism(1)
+    private val job = SupervisorJob()
+    internal val scope = CoroutineScope(
+        job + dispatcher + CoroutineExceptionHandler { _, e -> options.report(e as? KithError ?: KithError("internal", "$e", cause = e)) },
+    )
+    internal val http = Http(url)
+    internal val store = Store(storage, scope, options)
+    internal val tokens: TokenSource = TokenSource(getToken, ::checkOwner)
+    internal val timelines = Timelines(this)
+    internal val cache: Cache = Cache(store, timelines::isOpen, ::changed)
+    internal val sync = Sync(this)
+    internal val connection = Connection(http.url("connection/websocket").toString(), tokens, scope, options, sync)
+    internal val guard = PlaintextGuard(cache, connection)
+    internal val transfers = Transfers(this)
+
+    private val statusState = MutableStateFlow(Status.CONNECTING)
+    private val chatsState = MutableStateFlow(emptyList<Chat>())
+    private val unreadState = MutableStateFlow(0)
+    private val eventStream = MutableSharedFlow<KithEvent>(0, MAX_BUFFERED_EVENTS, BufferOverflow.DROP_OLDEST)
+    private val changedChats = HashSet<Long>()
+    private val recentlyTyped = HashMap<Long, Activity>()
+    private val watchedUsers = HashMap<String, WatchedUser>()
+    private val shutdownLock = Mutex()
+    private var loaded = false
+
+    /** "TENANT/USER", or null until the first token. */
+    @Volatile
+    private var owner: String? = null
+
+    /** The user's ID. It is empty only if the storage is new and `getToken` has not succeeded yet. */
+    val userId: String get() = owner?.substringAfter('/').orEmpty()
+
+    val status: StateFlow<Status> = statusState.asStateFlow()
+
+    /** The chats, pinned first and then by latest message. Use [Chat.dialog] to separate archived chats, hidden chats and requests. */
+    val chats: StateFlow<List<Chat>> = chatsState.asStateFlow()
+
+    /** The total of unread messages, except in muted, archived and hidden chats and in message requests. */
+    val unreadCount: StateFlow<Int> = unreadState.asStateFlow()
+
+    /** Live events and signals. Events are missed while offline, and by a collector that is over 1,000 events behind. */
+    val events: SharedFlow<KithEvent> = eventStream.asSharedFlow()
+
+    val outbox = Outbox(this)
+
+    /** Returns the ID of the direct chat with a user, creating it if needed. An existing chat is also found offline. */
+    suspend fun openDirect(userId: String): Long = perform {
+        cache.chats.find { it.dialog.peer == userId && it.dialog.info.type == Conversation.Type.DIRECT && !it.dialog.info.encrypted }?.id
+            ?: call(Api.Directs.open(), OpenDirectRequest.newBuilder().setUserId(userId).build()).conversationId
+    }
+
+    /** Opens a chat's timeline. Its stored messages appear a moment later. */
+    fun timeline(chatId: Long): Timeline = Timeline(this, chatId).also { scope.launch { timelines.add(it) } }
+
+    /**
+     * Queues a message, and returns its [Message.id] once it is stored. It does not wait for the server.
+     * [replyTo] is the seq of a message to quote. For more options, pass a `SendRequest` to [Outbox.enqueue].
+     *
+     * @throws KithError with the code `storage` or `outbox_full`, or the reason `encryption_required`. Nothing was queued.
+     */
+    suspend fun send(chatId: Long, text: String, replyTo: Long? = null): String = send(chatId, textContent(text), replyTo)
+
+    /** Queues a message with any content, such as formatted text or a location. */
+    suspend fun send(chatId: Long, content: Content, replyTo: Long? = null): String =
+        perform { queueMessage(chatId, content, replyTo, null) }
+
+    /**
+     * Queues a file like [send]. The upload resumes after a lost connection or a restart, so keep [file] unchanged until the
+     * message is sent. Later messages in the chat wait for it.
+     *
+     * @param mime JPEG, PNG, GIF and WebP files are sent as images, and others as documents.
+     * @param original Sends the file as a document without removing its metadata, including its location.
+     */
+    suspend fun sendFile(chatId: Long, file: File, mime: String = "", caption: String = "", original: Boolean = false): String {
+        val content = if (mime in IMAGE_TYPES && !original) {
+            Content.newBuilder().setImage(Image.newBuilder().setCaption(caption))
+        } else {
+            Content.newBuilder().setFile(kith.api.v1.File.newBuilder().setName(file.name).setCaption(caption))
+        }
+        return perform { queueMessage(chatId, content.build(), null, transfers.describe(file, mime, original)) }
+    }
+
+    /** Queues a file as the media of [content], which is an image, a video, a voice message or a document. */
+    suspend fun sendFile(chatId: Long, file: File, content: Content, replyTo: Long? = null): String =
+        perform { queueMessage(chatId, content.withFileRef(""), replyTo, transfers.describe(file, "", false)) }
+
+    /**
+     * Uploads a file, and returns its ref for an album or a profile photo. After a failure or a restart, call it with the
+     * same file to resume. [onProgress] receives fractions from 0 to 1, and must not block.
+     */
+    suspend fun upload(file: File, mime: String = "", original: Boolean = false, onProgress: (Float) -> Unit = {}): String =
+        perform { transfers.uploadFile(transfers.describe(file, mime, original), onProgress) }
+
+    /** Downloads a sent message's file. For an image's thumbnail, set [size] to `small` or `medium`. */
+    suspend fun download(message: Message, destination: File, size: String = "") {
+        if (message.seq == null || message.content.fileRef.isEmpty()) throw KithError("invalid", "the message is not a sent file")
+        val query = mapOf("conversation_id" to "${message.chatId}", "seq" to "${message.seq}", "size" to size)
+        download(message.content.fileRef, destination, query.filterValues { it.isNotEmpty() })
+    }
+
+    /**
+     * Downloads a file. [query] tells the server where the user saw it, such as `user_id` for a profile photo.
+     * A failed download leaves a `.part` file next to [destination], from which the next call resumes.
+     */
+    suspend fun download(ref: String, destination: File, query: Map<String, String> = emptyMap()): Unit =
+        perform { transfers.download(ref, query, destination) }
+
+    /** Queues an edit of a message's text or caption, and returns the ID of its outbox item. An uncached message needs a connection. */
+    suspend fun edit(chatId: Long, seq: Long, text: String): String = perform {
+        guard.checkCached(Api.Messages.edit().name, chatId)
+        val request = HistoryRequest.newBuilder().setConversationId(chatId).setBefore(seq + 1).setLimit(1).build()
+        val message = cache[chatId]?.log?.messages?.get(seq)
+            ?: call(Api.Messages.history(), request).eventsList.find { it.seq == seq }?.toMessage(chatId)
+            ?: throw KithError("not_found", "the message was not found", "message_not_found")
+        edit(chatId, seq, message.content.withText(text))
+    }
+
+    /** Queues an edit of a message's content, and returns the ID of its outbox item. */
+    suspend fun edit(chatId: Long, seq: Long, content: Content): String =
+        outbox.enqueue(Api.Messages.edit(), EditRequest.newBuilder().setConversationId(chatId).setSeq(seq).setContent(content).build())
+
+    /** Queues the deletion of a message, for everyone or only for the user, and returns the ID of its outbox item. */
+    suspend fun delete(chatId: Long, seq: Long, forEveryone: Boolean = true): String = if (forEveryone) {
+        outbox.enqueue(Api.Messages.revoke(), RevokeRequest.newBuilder().setConversationId(chatId).setSeq(seq).build())
+    } else {
+        outbox.enqueue(Api.Messages.delete(), DeleteRequest.newBuilder().setConversationId(chatId).addSeqs(seq).build())
+    }
+
+    /** Shows the other members that the user is typing. Call it on each keystroke: it is throttled, and never fails. */
+    fun sendTyping(chatId: Long, activity: Activity = Activity.ACTIVITY_UNSPECIFIED) {
+        scope.launch {
+            if (recentlyTyped.put(chatId, activity) == activity) return@launch
+            runCatching {
+                connection.call(Api.Typing.type(), TypeRequest.newBuilder().setConversationId(chatId).setActivity(activity).build())
+                delay(TYPING_INTERVAL)
+            }
+            recentlyTyped.remove(chatId, activity)
+        }
+    }
+
+    /**
+     * Returns a user's card, which includes their presence, and then each change. It is subscribed while it is collected.
+     * [sharedChatId] is a group with both users, which may reveal more of the card.
+     */
+    fun watchUser(userId: String, sharedChatId: Long? = null): Flow<PersonItem> = flow {
+        val user = watchedUsers.getOrPut(userId, ::WatchedUser)
+        user.collectors++
+        try {
+            connection.watch("p:$userId", sharedChatId?.let { """{"conversation_id":$it}""".toByteArray() }) {
+                user.card.value = PersonItem.parseFrom(it).also(sync::updatePeer)
+            }
+            emitAll(user.card.filterNotNull())
+        } finally {
+            if (--user.collectors == 0) {
+                watchedUsers.remove(userId)
+                connection.unwatch("p:$userId")
+            }
+        }
+    }.flowOn(dispatcher)
+
+    /** Registers this device for push notifications. Call it at each start, and when the token changes. It needs a connection. */
+    suspend fun registerPush(token: String, provider: PushAddress.Provider = PushAddress.Provider.FCM) {
+        val address = PushAddress.newBuilder().setProvider(provider).setToken(token)
+        call(Api.Push.register(), RegisterPushRequest.newBuilder().setAddress(address).build())
+    }
+
+    /**
+     * Calls any method, such as `Api.Groups.create()`, over WebSocket or HTTP as the method requires. It fills in an empty
+     * `request_id`, and retries briefly after a lost response. Use [Outbox.enqueue] for a command that must survive going offline.
+     *
+     * @throws KithError with the server's error, or `offline` after 5 seconds without a connection. A new client first
+     *   waits up to 30 seconds for its first connection attempt.
+     */
+    suspend fun <Req : MessageLite, Res : MessageLite> call(method: Method<Req, Res>, request: Req): Res = perform {
+        val encoded = EncodedRequest(method, request)
+        val overHttp = method.isHttpOnly || method.isOpen || method.isAlways
+        val backoff = Backoff(options)
+        var attemptsLeft = if (method.isQuery || method.requestIdField != 0) MAX_CALL_ATTEMPTS else 1
+        var reply: ByteArray? = null
+        guard.checkCached(method.name, encoded.chatId)
+        if (!overHttp) withTimeoutOrNull(RESPONSE_TIMEOUT_MILLIS) { connection.firstAttempt.join() }
+        while (reply == null) {
+            if (!method.isOpen && status.value == Status.SIGNED_OUT) throw signedOut()
+            if (!overHttp) withTimeoutOrNull(CONNECT_WAIT) { connection.awaitConnected() } ?: throw offline()
+            try {
+                if (!method.isQuery) guard.check(method.name, encoded.chatId)
+                reply = if (method.isOpen) http.post(method.name, encoded.bytes) else transmit(method.name, encoded.bytes, overHttp)
+            } catch (e: KithError) {
+                if ((e.code != KithError.OFFLINE && e.code != "unknown") || --attemptsLeft == 0) throw e
+                backoff.pause()
+            }
+        }
+        method.decode(reply)
+    }
+
+    /** Skips the wait before the next connection attempt. Call it when the network returns or the app enters the foreground. */
+    fun reconnect() = connection.wakeUp()
+
+    /**
+     * Signs this device out, and erases the user's local data, including unsent messages. If the server is unreachable, the
+     * data is still erased, but the device stays in the user's device list. Call [close] afterward.
+     */
+    suspend fun signOut(): Unit = shutDown {
+        if (status.value == Status.CLOSED) throw stopped()
+        setStatus(Status.SIGNED_OUT)
+        job.cancelAndJoin()
+        runCatching {
+            withTimeout(SIGN_OUT_WAIT) {
+                val request = SignOutDeviceRequest.newBuilder().setRequestId(randomId()).setDeviceId(Claims.parse(tokens.get()).deviceId)
+                transmit(Api.Devices.signOut().name, request.build().toByteArray(), overHttp = true)
+            }
+        }
+        try {
+            erase()
+        } finally {
+            auth?.clear()
+        }
+    }
+
+    /** Disconnects, saves the cache and closes the storage. The next client on the same storage sends the pending items. */
+    suspend fun close(): Unit = shutDown {
+        if (status.value == Status.CLOSED) return@shutDown
+        statusState.value = Status.CLOSED
+        job.cancelAndJoin()
+        store.flush()
+        accessStorage { storage.close() }
+    }
+
+    /** Keeps [close] from closing the storage before [signOut] has erased it. */
+    private suspend fun shutDown(action: suspend () -> Unit) = withContext(dispatcher + NonCancellable) { shutdownLock.withLock { action() } }
+
+    /** Runs [action] on the dispatcher, and publishes its changes. Canceling the caller or closing the client cancels it. */
+    internal suspend fun <T> perform(action: suspend () -> T): T {
+        val result = scope.async { action().also { publish() } }
+        try {
+            return result.await()
+        } catch (_: CancellationException) {
+            result.cancel()
+            currentCoroutineContext().ensureActive()
+            throw stopped()
+        }
+    }
+
+    internal suspend fun transmit(method: String, request: ByteArray, overHttp: Boolean): ByteArray =
+        if (overHttp) tokens.withToken { http.post(method, request, it) } else connection.rpc(method, request)
+
+    internal suspend fun awaitOnline() {
+        status.first { it == Status.ONLINE }
+    }
+
+    internal fun setStatus(next: Status) {
+        if (status.value == Status.SIGNED_OUT || status.value == Status.CLOSED) return
+        publish()
+        statusState.value = next
+    }
+
+    internal fun emit(event: KithEvent) {
+        eventStream.tryEmit(event)
+    }
+
+    /** Schedules an update of the flows, so that a burst of events causes only one. */
+    internal fun changed(chatId: Long) {
+        if (changedChats.isEmpty()) scope.launch { publish() }
+        changedChats += chatId
+    }
+
+    private fun publish() {
+        if (changedChats.isEmpty()) return
+        outbox.settleCached()
+        timelines.publish(changedChats)
+        changedChats.clear()
+        chatsState.value = cache.chats.filter { !it.dialog.state.deleted && it.dialog.info.type != Conversation.Type.THREAD }
+            .sortedWith(CHAT_ORDER).map { it.toChat() }
+        countUnread()
+        outbox.publish()
+    }
+
+    private fun countUnread() {
+        val now = options.clock()
+        unreadState.value = chats.value
+            .filter { it.dialog.side != Side.ASKED && it.dialog.settings.run { !archived && !hidden && mutedUntil <= now } }
+            .sumOf { it.unread }
+    }
+
+    private fun queueMessage(chatId: Long, content: Content, replyTo: Long?, upload: StoredUpload?): String {
+        val request = SendRequest.newBuilder().setConversationId(chatId).setContent(content)
+        if (replyTo != null) request.setReply(Reply.newBuilder().setSeq(replyTo))
+        recentlyTyped.remove(chatId)
+        return outbox.add(Api.Messages.send(), request.build(), upload)
+    }
+
+    private suspend fun start(token: String?) {
+        owner = store.read(Keys.OWNER).keys.firstOrNull()?.removePrefix(Keys.OWNER)
+        val hadOwner = owner != null
+        if (token != null) {
+            tokens.set(token)
+        } else {
+            val first = scope.async { tokens.get() } // If it fails, the connection tries again.
+            withTimeoutOrNull(TOKEN_WAIT) { first.join() }
+        }
+        outbox.load()
+        if (!cache.load(userId, trusted = hadOwner)) options.report(KithError(KithError.STORAGE, "the cache was corrupt, and will be rebuilt"))
+        loaded = true
+        changed(0)
+        tick()
+        publish()
+        scope.launch {
+            while (true) {
+                delay(TICK)
+                tick()
+            }
+        }
+        scope.launch { endSession(connection.run()) }
+    }
+
+    private suspend fun endSession(ending: Ending) = withContext(NonCancellable) {
+        if (!job.isActive) return@withContext
+        try {
+            if (ending == Ending.REVOKED || ending == Ending.SESSION_UNKNOWN) {
+                job.cancel()
+                erase(keepOutbox = ending == Ending.SESSION_UNKNOWN)
+            }
+            if (ending != Ending.REPLACED) auth?.clear() // Last, so that the next start repeats an interrupted erasure.
+        } finally {
+            setStatus(Status.SIGNED_OUT)
+        }
+    }
+
+    /** Repairs the storage, deletes disappearing messages while the server cannot, and ends mutes. */
+    private fun tick() {
+        storage.takeCorruption()?.let {
+            options.report(KithError(KithError.STORAGE, "the storage was corrupt, and may have lost data", cause = it))
+            cache.saveAll()
+            outbox.saveAll()
+            owner?.let { store.flush(store.ownerRecord(it)) }
+        }
+        if (status.value != Status.ONLINE) cache.chats.filter { it.expire(options.clock()) }.forEach(cache::changed)
+        countUnread()
+    }
+
+    /** Binds the storage to a token's user. A running client never changes its user. */
+    private fun checkOwner(claims: Claims) {
+        val next = "${claims.tenant}/${claims.userId}"
+        if (next == owner) return
+        if (owner != null && loaded) {
+            setStatus(Status.SIGNED_OUT)
+            job.cancel()
+            clearMemory()
+            owner?.let(store::deactivate)
+            throw KithError(KithError.UNAUTHORIZED, "the token belongs to another user")
+        }
+        owner?.let(store::deactivate)
+        store.activate(next)
+        owner = next
+        if (loaded) outbox.load()
+    }
+
+    private fun erase(keepOutbox: Boolean = false) {
+        clearMemory()
+        store.eraseUserData(owner, keepOutbox)
+    }
+
+    private fun clearMemory() {
+        cache.clear()
+        outbox.clear()
+        publish()
+    }
+
+    private fun stopped() = if (status.value == Status.CLOSED) KithError("invalid", "the client is closed", "client_closed") else signedOut()
+
+    private class WatchedUser {
+        val card = MutableStateFlow<PersonItem?>(null)
+        var collectors = 0
+    }
+
+    companion object {
+        private const val MAX_BUFFERED_EVENTS = 1000
+        private const val MAX_CALL_ATTEMPTS = 3
+        private val CONNECT_WAIT = 5.seconds
+        private val SIGN_OUT_WAIT = 5.seconds
+
+        /** How long [open] waits for `getToken` before it shows the chats of the storage's last user. */
+        private val TOKEN_WAIT = 3.seconds
+        private val TYPING_INTERVAL = 3.seconds
+        private val TICK = 1.seconds
+        private val IMAGE_TYPES = setOf("image/jpeg", "image/png", "image/gif", "image/webp")
+        private val CHAT_ORDER = compareBy<CachedChat> { it.dialog.settings.pinned == 0 }
+            .thenBy { it.dialog.settings.pinned }.thenByDescending { it.activeAt }.thenBy { it.id }
+
+        /**
+         * Loads the stored chats, and connects in the background. It works offline. Pass [token], [getToken] or [auth].
+         *
+         * @param url The server's address, such as `https://chat.example.com`.
+         * @param storage Holds one user's data. Another user's token erases it, except that the outbox is kept until its user returns.
+         * @param token An access token. Without [getToken], the client is signed out when it expires.
+         * @param getToken Returns a new token from your backend. It is retried if it throws, unless it throws a [KithError]
+         *   with the code `unauthorized`.
+         * @param auth A session from the built-in sign-in.
+         */
+        suspend fun open(
+            url: String,
+            storage: Storage,
+            token: String? = null,
+            getToken: (suspend () -> String)? = null,
+            auth: KithAuth? = null,
+            options: KithOptions = KithOptions(),
+        ): KithClient {
+            if ((auth == null) == (token == null && getToken == null)) throw KithError("invalid", "pass one of token, getToken and auth")
+            val fetch: (suspend () -> String)? = when {
+                auth != null -> auth::refresh
+                getToken != null -> suspend { withContext(Dispatchers.IO) { getToken() } }
+                else -> null
+            }
+            val client = KithClient(url, storage, fetch, auth, options)
+            try {
+                withContext(client.dispatcher) { client.start(token ?: auth?.accessToken()) }
+            } catch (e: Exception) {
+                client.job.cancel()
+                throw e
+            }
+            return client
+        }
+    }
+}

@@ -1,0 +1,273 @@
+package kith.sdk
+
+import com.google.protobuf.ByteString
+import com.google.protobuf.MessageLite
+import kith.api.v1.Api
+import kith.api.v1.Content
+import kith.api.v1.MarkReadRequest
+import kith.api.v1.MessageSent
+import kith.api.v1.Method
+import kith.api.v1.SendRequest
+import kith.sdk.stored.StoredCommand
+import kith.sdk.stored.StoredUpload
+import kotlin.time.Duration.Companion.milliseconds
+import kotlinx.coroutines.Job
+import kotlinx.coroutines.delay
+import kotlinx.coroutines.flow.MutableStateFlow
+import kotlinx.coroutines.flow.StateFlow
+import kotlinx.coroutines.flow.asStateFlow
+import kotlinx.coroutines.flow.combine
+import kotlinx.coroutines.flow.first
+import kotlinx.coroutines.launch
+
+/**
+ * A command in the [Outbox].
+ *
+ * @property id The request ID.
+ * @property method The method's name, such as `Messages.Send`.
+ * @property error The permanent error of a failed item.
+ * @property progress The uploaded fraction of the item's file, from 0 to 1, or null if it has no file.
+ */
+data class OutboxItem(val id: String, val method: String, val chatId: Long?, val error: KithError?, val progress: Float?) {
+    val status: MessageStatus get() = if (error == null) MessageStatus.PENDING else MessageStatus.FAILED
+}
+
+/**
+ * A durable queue of commands. Each chat's commands are sent in order, one at a time, and take effect once despite lost
+ * replies and restarts. A failed item stays until it is retried or discarded, and does not block later items.
+ */
+class Outbox internal constructor(private val client: KithClient) {
+    private val entries = LinkedHashMap<String, Entry>()
+    private val senders = HashMap<Long, Job>()
+    private val itemsState = MutableStateFlow(emptyList<OutboxItem>())
+    private var lastOrder = 0L
+
+    /** The pending and failed items, oldest first. */
+    val items: StateFlow<List<OutboxItem>> = itemsState.asStateFlow()
+
+    /** Queues a command, and returns its ID once it is stored. If it throws `storage` or `outbox_full`, nothing was queued. */
+    suspend fun <Req : MessageLite> enqueue(method: Method<Req, *>, request: Req): String = client.perform { add(method, request) }
+
+    /** Sends a failed item again. Ask the user before retrying an `expired` item, because it may take effect twice. */
+    suspend fun retry(id: String): Unit = client.perform {
+        val entry = entries[id]?.takeIf { it.item.error != null } ?: return@perform
+        val command = entry.command.toBuilder().clearError().clearFirstSentAt().build()
+        client.store.write(mapOf(Keys.OUTBOX + id to command.toRecord()))
+        put(command)
+    }
+
+    /** Removes an item. One that is already on its way to the server can still take effect. */
+    suspend fun discard(id: String): Unit = client.perform {
+        val command = entries[id]?.command ?: return@perform
+        client.store.write(mapOf(Keys.OUTBOX + id to null))
+        if (command.hasUpload() && next(command.chatId) === command) senders.remove(command.chatId)?.cancel()
+        entries.remove(id)
+        changed(command.chatId)
+    }
+
+    /** Waits until no item is pending, however long the device is offline. It throws if the client is signed out or closed. */
+    suspend fun flush(): Unit = client.perform {
+        combine(items, client.status) { items, status ->
+            val done = items.all { it.error != null }
+            if (!done && status == Status.SIGNED_OUT) throw signedOut()
+            done
+        }.first { it }
+        client.store.flush()
+    }
+
+    internal fun add(method: Method<*, *>, request: MessageLite, upload: StoredUpload? = null): String {
+        if (method.requestIdField == 0) throw KithError("invalid", "${method.name} has no request_id, so it cannot be queued")
+        val encoded = EncodedRequest(method, request)
+        client.guard.checkCached(method.name, encoded.chatId)
+        if (encoded.id in entries) throw KithError("conflict", "the outbox already has this request_id", "request_id_reused")
+        val obsolete = if (request is MarkReadRequest) earlierMarkers(request) else emptySet()
+        if (entries.size - obsolete.size >= MAX_ITEMS) {
+            throw KithError(KithError.OUTBOX_FULL, "the outbox is full", params = mapOf("limit" to "$MAX_ITEMS"))
+        }
+        lastOrder = maxOf(lastOrder + 1, client.options.clock()) // Also after the items that the first token may restore.
+        val command = StoredCommand.newBuilder().setId(encoded.id).setOrder(lastOrder).setChatId(encoded.chatId)
+            .setMethod(method.name).setHttpOnly(method.isHttpOnly).setRequest(ByteString.copyFrom(encoded.bytes))
+            .setQueuedAt(client.options.clock()).also { if (upload != null) it.upload = upload }.build()
+        client.store.write(obsolete.associate { Keys.OUTBOX + it to null } + (Keys.OUTBOX + command.id to command.toRecord()))
+        entries.keys.removeAll(obsolete)
+        put(command)
+        return command.id
+    }
+
+    /** Loads the stored items, and moves unreadable ones out of the queue. */
+    internal fun load() {
+        val commands = ArrayList<StoredCommand>()
+        for ((key, record) in client.store.read(Keys.OUTBOX)) {
+            val command = StoredCommand.parser().parseRecord(record)
+            if (command != null) {
+                commands += command
+                continue
+            }
+            client.store.flush(mapOf(key to null, Keys.UNREADABLE + key to record))
+            client.options.report(KithError(KithError.STORAGE, "an outbox item is corrupt, and will not be sent"))
+        }
+        clear()
+        commands.sortedBy { it.order }.forEach(::put)
+        lastOrder = commands.maxOfOrNull { it.order } ?: 0
+    }
+
+    internal fun saveAll() {
+        for ((id, entry) in entries) client.store.defer(Keys.OUTBOX + id) { entry.command }
+    }
+
+    internal fun clear() {
+        for (entry in entries.values) client.changed(entry.command.chatId)
+        entries.clear()
+    }
+
+    /** Returns the messages that the server has accepted. They stay until the cache has them, so that they never flicker. */
+    internal fun acknowledged(): List<StoredCommand> = entries.values.map { it.command }.filter { it.seq > 0 }
+
+    /** Removes acknowledged messages, and passes their IDs to the cached messages. */
+    internal fun settle(commands: List<StoredCommand>) {
+        for (command in commands) {
+            client.cache[command.chatId]?.log?.messages?.computeIfPresent(command.seq) { _, message -> message.copy(id = command.id) }
+            remove(command)
+        }
+    }
+
+    internal fun settleCached() = settle(acknowledged().filter { it.seq <= (client.cache[it.chatId]?.log?.through ?: 0) })
+
+    internal fun publish() {
+        itemsState.value = entries.values.map { it.item }
+    }
+
+    /**
+     * Returns a chat's cached messages, followed by its queued ones. Events have no request ID, so a message that awaits
+     * its reply is matched with the user's first equal message since it was sent.
+     */
+    internal fun withPending(chatId: Long, log: MessageLog?): List<Message> {
+        val ids = HashMap<Long?, String>()
+        val queued = ArrayList<Message>()
+        for (entry in entries.values.filter { it.command.chatId == chatId }) {
+            val message = entry.message ?: continue
+            val inFlight = entry.isWaiting && entry.command.firstSentAt != 0L
+            val candidates = if (inFlight) log?.messages?.tailMap(entry.command.head, false)?.values else null
+            val sent = candidates?.find { it.seq !in ids && it.sender == client.userId && isSame(it.content, message.content) }
+            if (sent != null) ids[sent.seq] = message.id else queued += message.copy(sender = client.userId)
+        }
+        return log?.messages?.values.orEmpty().map { message -> ids[message.seq]?.let { message.copy(id = it) } ?: message } + queued
+    }
+
+    /** Compares the parts of content that the server does not fill in. */
+    private fun isSame(a: Content, b: Content) = a.typeCase == b.typeCase && a.plainText.text == b.plainText.text && a.fileRef == b.fileRef
+
+    private fun earlierMarkers(request: MarkReadRequest) = entries.filterValues {
+        it.command.method == MARK_READ && it.command.chatId == request.conversationId &&
+            MarkReadRequest.parseFrom(it.command.request).seq <= request.seq
+    }.keys
+
+    private fun next(chatId: Long) = entries.values.find { it.command.chatId == chatId && it.isWaiting }?.command
+
+    private suspend fun sendAll(chatId: Long) {
+        val backoff = Backoff(client.options)
+        while (true) {
+            client.awaitOnline()
+            val command = next(chatId) ?: break
+            try {
+                if (command.firstSentAt == 0L) prepare(command)
+                send(entries[command.id]?.command ?: continue)
+                backoff.reset()
+            } catch (e: KithError) {
+                when {
+                    e.retryable || e.code == KithError.UNAUTHORIZED -> backoff.pause()
+                    command.method == MARK_READ -> remove(command)
+                    else -> update(command.id) { error = e.toJson() }
+                }
+            }
+        }
+        senders.remove(chatId)
+    }
+
+    /** Uploads the command's file, and records when the command is first sent. */
+    private suspend fun prepare(command: StoredCommand) {
+        client.guard.check(command.method, command.chatId)
+        if (command.hasUpload()) {
+            val ref = client.transfers.upload(command.upload, save = { update(command.id) { upload = it } }) { progress ->
+                entries[command.id]?.let { it.item = it.item.copy(progress = progress) }
+                client.changed(command.chatId)
+            }
+            val send = SendRequest.parseFrom(command.request)
+            update(command.id) { request = send.toBuilder().setContent(send.content.withFileRef(ref)).build().toByteString() }
+        }
+        client.awaitOnline()
+        update(command.id) { setFirstSentAt(client.options.clock()).setHead(headOf(command.chatId)) }
+        client.store.flush() // If the storage is full, sending is what frees it.
+    }
+
+    private suspend fun send(command: StoredCommand) {
+        if (client.options.clock() - command.firstSentAt > RETRY_WINDOW_MILLIS && command.method != MARK_READ) {
+            throw KithError(KithError.EXPIRED, "the request is too old to retry safely, and may have been sent")
+        }
+        if (headOf(command.chatId) < command.head) update(command.id) { head = headOf(command.chatId) } // The server was restored.
+        val reply = client.transmit(command.method, command.request.toByteArray(), command.httpOnly)
+        val sentSeq = if (command.method == SEND) Api.Messages.send().decode(reply).seq else 0
+        if (sentSeq == 0L) return remove(command)
+        update(command.id) { seq = sentSeq }
+        client.scope.launch {
+            delay(EVENT_WAIT)
+            if (command.id in entries) client.sync.request()
+        }
+    }
+
+    private fun headOf(chatId: Long): Long {
+        val cached = client.cache[chatId]?.let { maxOf(it.dialog.state.head, it.log.through) } ?: 0
+        return maxOf(cached, entries.values.maxOfOrNull { if (it.command.chatId == chatId) it.command.seq else 0 } ?: 0)
+    }
+
+    /** Changes an item, unless it has been discarded. */
+    private fun update(id: String, change: StoredCommand.Builder.() -> Unit) {
+        val command = (entries[id] ?: return).command.toBuilder().apply(change).build()
+        client.store.defer(Keys.OUTBOX + id) { command }
+        put(command)
+    }
+
+    private fun put(command: StoredCommand) {
+        entries[command.id] = Entry(command)
+        changed(command.chatId)
+    }
+
+    private fun remove(command: StoredCommand) {
+        entries.remove(command.id) ?: return
+        client.store.defer(Keys.OUTBOX + command.id) { null }
+        client.changed(command.chatId)
+    }
+
+    private fun changed(chatId: Long) {
+        client.changed(chatId)
+        if (senders[chatId]?.isActive != true) senders[chatId] = client.scope.launch { sendAll(chatId) }
+    }
+
+    private class Entry(val command: StoredCommand) {
+        val isWaiting = command.error.isEmpty() && command.seq == 0L
+        var item = OutboxItem(
+            command.id,
+            command.method,
+            command.chatId.takeIf { it != 0L },
+            if (command.error.isEmpty()) null else KithError.fromJson(command.error),
+            if (!command.hasUpload()) null else if (command.firstSentAt == 0L) 0f else 1f,
+        )
+        val message = (if (command.method == SEND) SendRequest.parseFrom(command.request) else null)
+            ?.takeUnless { it.content.custom.quiet }
+            ?.let { MessageSent.newBuilder().setContent(it.content).setReplyTo(it.reply.seq).build() }
+            ?.let { Message(command.id, command.chatId, null, "", command.queuedAt, it, item.status, item.error) }
+    }
+
+    companion object {
+        /** Limits the pending and failed items, which are all kept in memory. */
+        const val MAX_ITEMS = 1000
+
+        /** The server remembers request IDs for at least 24 hours. */
+        private const val RETRY_WINDOW_MILLIS = 23 * 3_600_000L
+
+        /** How long to wait for a sent message's event before syncing. A large chat may send none. */
+        private val EVENT_WAIT = 500.milliseconds
+        private const val SEND = "Messages.Send"
+        private const val MARK_READ = "Receipts.MarkRead"
+    }
+}

@@ -1,0 +1,88 @@
+package kith.sdk
+
+import com.google.protobuf.CodedInputStream
+import com.google.protobuf.CodedOutputStream
+import com.google.protobuf.MessageLite
+import com.google.protobuf.WireFormat
+import java.io.ByteArrayOutputStream
+import java.io.IOException
+import java.util.UUID
+import kith.api.v1.Api
+import kith.api.v1.ForwardRequest
+import kith.api.v1.Method
+import kith.api.v1.RosterRequest
+
+internal fun randomId() = UUID.randomUUID().toString().replace("-", "")
+
+/** An encoded request. It gets a random request ID if its method accepts one and the caller set none. */
+internal class EncodedRequest(method: Method<*, *>, request: MessageLite) {
+    val id: String = request.field(method.requestIdField)?.readString() ?: randomId()
+
+    /** The chat that the request affects, or 0. */
+    val chatId: Long = (request as? ForwardRequest)?.toConversationId ?: request.field(method.conversationIdField)?.readUInt64() ?: 0
+
+    val bytes: ByteArray = ByteArrayOutputStream().also { stream ->
+        val output = CodedOutputStream.newInstance(stream)
+        request.writeTo(output)
+        if (method.requestIdField != 0 && request.field(method.requestIdField) == null) output.writeString(method.requestIdField, id)
+        output.flush()
+    }.toByteArray()
+
+    init {
+        // The server closes the connection on a much larger request, and the outbox would retry it forever.
+        if (bytes.size > MAX_BYTES) throw KithError("too_large", "the request is larger than $MAX_BYTES bytes")
+    }
+
+    /** Returns a stream positioned at a field's value, or null if it is unset. Lite messages have no reflection. */
+    private fun MessageLite.field(number: Int): CodedInputStream? {
+        val input = toByteString().newCodedInput()
+        while (!input.isAtEnd) {
+            val tag = input.readTag()
+            if (WireFormat.getTagFieldNumber(tag) == number) return input
+            input.skipField(tag)
+        }
+        return null
+    }
+
+    private companion object {
+        const val MAX_BYTES = 64 shl 10
+    }
+}
+
+@Suppress("UNCHECKED_CAST")
+internal fun <Res : MessageLite> Method<*, Res>.decode(bytes: ByteArray): Res = try {
+    response.parserForType.parseFrom(bytes) as Res
+} catch (e: IOException) {
+    throw offline(e)
+}
+
+/** Keeps plaintext for an encrypted chat on the device. The server would reject it, but only after seeing it. */
+internal class PlaintextGuard(private val cache: Cache, private val connection: Connection) {
+    /** Throws if the cache shows that the request must not be sent. */
+    fun checkCached(method: String, chatId: Long) {
+        if (cache[chatId]?.dialog?.info?.encrypted == true && !ALLOWED.matches(method)) throw refusal()
+    }
+
+    /** Is like [checkCached], but asks the server about a chat that has not been synced. */
+    suspend fun check(method: String, chatId: Long) {
+        if (chatId == 0L || cache[chatId]?.dialog?.hasInfo() == true || ALLOWED.matches(method)) return checkCached(method, chatId)
+        try {
+            connection.call(Api.Encryption.roster(), RosterRequest.newBuilder().setConversationId(chatId).build())
+        } catch (e: KithError) {
+            // Users can write to some chats without being members, such as comment threads.
+            if (e.reason == "chat_not_encrypted" || e.code in setOf("not_found", "denied", "unsupported")) return
+            throw e
+        }
+        throw refusal()
+    }
+
+    private fun refusal() = KithError("invalid", "this SDK cannot send to end-to-end encrypted chats", "encryption_required")
+
+    private companion object {
+        /** The methods that carry no message content. */
+        val ALLOWED = Regex(
+            """(Groups|Receipts|Typing|Directs|Modes|Folders|Push|People|Profiles|Reports|Encryption|Calls)\..*|""" +
+                """Dialogs\.(?!SetDraft).*|Messages\.(History|Revoke|Delete|ClearHistory)|Timers\.(Set)?AutoDelete|Search\.Members""",
+        )
+    }
+}

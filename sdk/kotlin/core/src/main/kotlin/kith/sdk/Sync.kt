@@ -1,0 +1,182 @@
+package kith.sdk
+
+import kith.api.v1.Activity
+import kith.api.v1.Api
+import kith.api.v1.ContactChanged
+import kith.api.v1.DeliveredMoved
+import kith.api.v1.DialogState
+import kith.api.v1.Event
+import kith.api.v1.EventType.EVENT_TYPE_CONTACT_CHANGED
+import kith.api.v1.EventType.EVENT_TYPE_DELIVERED_MOVED
+import kith.api.v1.EventType.EVENT_TYPE_HOLE
+import kith.api.v1.EventType.EVENT_TYPE_MESSAGE_EDITED
+import kith.api.v1.EventType.EVENT_TYPE_MESSAGE_SENT
+import kith.api.v1.EventType.EVENT_TYPE_OWN_RIGHTS_CHANGED
+import kith.api.v1.EventType.EVENT_TYPE_READ_MOVED
+import kith.api.v1.EventType.EVENT_TYPE_TYPED
+import kith.api.v1.GetPeopleRequest
+import kith.api.v1.PersonItem
+import kith.api.v1.ReadMoved
+import kith.api.v1.SyncRequest
+import kith.api.v1.Typed
+import kotlin.time.Duration
+import kotlin.time.Duration.Companion.milliseconds
+import kotlin.time.Duration.Companion.seconds
+import kotlinx.coroutines.Job
+import kotlinx.coroutines.channels.Channel
+import kotlinx.coroutines.delay
+import kotlinx.coroutines.launch
+import kotlinx.coroutines.withTimeoutOrNull
+
+/** Keeps the cache up to date with `Dialogs.Sync` and live events. See docs/sync.md. */
+internal class Sync(private val client: KithClient) : Connection.Listener {
+    private val cache get() = client.cache
+    private val requests = Channel<Unit>(Channel.CONFLATED)
+    private var job: Job? = null
+
+    /** The chat events since the running sync began, or null between syncs. Its pages may predate them. */
+    private var received: MutableList<Pair<Long, Event>>? = null
+
+    /** The users whose cards have changed. */
+    private val stalePeers = HashSet<String>()
+
+    /** Schedules a sync. Requests are coalesced. */
+    fun request() {
+        requests.trySend(Unit)
+    }
+
+    override fun onConnected() {
+        client.setStatus(Status.SYNCING)
+        job = client.scope.launch { run() }
+    }
+
+    override fun onDisconnected() {
+        job?.cancel()
+        received = null
+        client.setStatus(Status.CONNECTING)
+    }
+
+    override fun onChannelsChanged() = request()
+
+    override fun onEvent(channel: String, event: Event) {
+        val chatId = chatIdOf(channel)
+        if (chatId != null) {
+            received?.let { if (it.size < MAX_RECEIVED) it += chatId to event else request() }
+            // Until the first sync, the cache may be from before a restore, when the same seqs were other events.
+            if (client.status.value == Status.ONLINE && !apply(chatId, event)) request()
+        }
+        when (event.eventType) {
+            EVENT_TYPE_MESSAGE_SENT -> client.timelines.setTyping(chatId, event.by, false)
+            EVENT_TYPE_MESSAGE_EDITED, EVENT_TYPE_HOLE -> {}
+            EVENT_TYPE_CONTACT_CHANGED -> {
+                val userId = ContactChanged.parseFrom(event.body).userId
+                stalePeers += cache.chats.map { it.dialog.peer }.filter { userId.isEmpty() || it == userId }
+                request()
+            }
+            else -> request() // Any other event may affect the chat list, including one of an unknown type.
+        }
+        client.emit(KithEvent(chatId, event))
+    }
+
+    override fun onSignal(event: Event) {
+        val chatId = chatIdOf(event.channel)
+        val chat = chatId?.let(cache::get)
+        when (event.eventType) {
+            EVENT_TYPE_TYPED -> client.timelines.setTyping(chatId, event.by, Typed.parseFrom(event.body).activity != Activity.IDLE)
+            EVENT_TYPE_OWN_RIGHTS_CHANGED -> request()
+            EVENT_TYPE_READ_MOVED -> ReadMoved.parseFrom(event.body).let {
+                if (it.userId == client.userId) request() else update(chat) { peerRead = maxOf(peerRead, it.seq) }
+            }
+            EVENT_TYPE_DELIVERED_MOVED -> DeliveredMoved.parseFrom(event.body).let {
+                if (it.userId != client.userId) update(chat) { peerDelivered = maxOf(peerDelivered, it.seq) }
+            }
+            else -> {}
+        }
+        client.emit(KithEvent(chatId, event))
+    }
+
+    private suspend fun run() {
+        val backoff = Backoff(client.options)
+        while (true) {
+            try {
+                sync()
+                fetchPeers()
+                backoff.reset()
+            } catch (e: KithError) {
+                if (e.reason == "invalid_sync_token") cache.clear() else if (!e.retryable) client.options.report(e)
+                backoff.pause()
+                continue
+            }
+            delay(MIN_INTERVAL)
+            withTimeoutOrNull(if (cache.chats.any { it.dialog.info.large }) POLL_INTERVAL else Duration.INFINITE) { requests.receive() }
+        }
+    }
+
+    private suspend fun sync() {
+        while (cache.position.partial) fetchPage() // An unfinished sync covers only the changes before its first page.
+        requests.tryReceive()
+        val acknowledged = client.outbox.acknowledged()
+        val events = ArrayList<Pair<Long, Event>>().also { received = it }
+        var complete: Boolean
+        do {
+            fetchPage()
+            complete = events.count { (chatId, event) -> !apply(chatId, event) } == 0
+        } while (cache.position.partial)
+        received = null
+        if (!complete) request()
+        client.outbox.settle(acknowledged)
+        client.store.flush()
+        client.setStatus(Status.ONLINE)
+    }
+
+    private suspend fun fetchPage() {
+        val request = SyncRequest.newBuilder().setToken(cache.position.syncToken).setPeople(true).setEvents(Cache.MAX_MESSAGES)
+        cache.applySync(client.connection.call(Api.Dialogs.sync(), request.build()), client.userId)
+    }
+
+    /** Fetches the cards that have changed, or that did not fit into a sync page. */
+    private suspend fun fetchPeers() {
+        val chats = cache.chats.filter { it.dialog.peer !in NO_PEER && (it.peer == null || it.dialog.peer in stalePeers) }
+        stalePeers.clear()
+        for (batch in chats.chunked(PEOPLE_PER_REQUEST)) {
+            val request = GetPeopleRequest.newBuilder().addAllUserIds(batch.map { it.dialog.peer }.distinct()).build()
+            client.connection.call(Api.People.get(), request).peopleList.forEach(::updatePeer)
+        }
+    }
+
+    fun updatePeer(card: PersonItem) {
+        for (chat in cache.chats.filter { it.dialog.peer == card.userId }) {
+            chat.peer = card
+            cache.changed(chat)
+        }
+    }
+
+    private fun apply(chatId: Long, event: Event): Boolean {
+        val chat = cache[chatId] ?: return false
+        val applied = chat.applyLive(event)
+        if (event.eventType == EVENT_TYPE_MESSAGE_SENT) chat.log.trim(Timeline.MAX_MESSAGES)
+        cache.changed(chat)
+        return applied
+    }
+
+    private fun update(chat: CachedChat?, update: DialogState.Builder.() -> Unit) {
+        (chat ?: return).updateState(update)
+        cache.changed(chat)
+        if (received != null) request() // The running sync may overwrite the change.
+    }
+
+    private fun chatIdOf(channel: String) = channel.removePrefix("c:").toLongOrNull()
+
+    private companion object {
+        /** Keeps other users' events from using more than a fifth of the default rate limit. */
+        val MIN_INTERVAL = 250.milliseconds
+
+        /** Large chats deliver no events while their timelines are closed. */
+        val POLL_INTERVAL = 60.seconds
+
+        /** Limits the events kept during one sync. The next sync fetches the rest. */
+        const val MAX_RECEIVED = 10_000
+        const val PEOPLE_PER_REQUEST = 50
+        val NO_PEER = setOf("", "(deleted)")
+    }
+}

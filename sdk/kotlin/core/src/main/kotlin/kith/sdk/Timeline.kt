@@ -1,0 +1,143 @@
+package kith.sdk
+
+import java.io.Closeable
+import kith.api.v1.Api
+import kith.api.v1.Event
+import kith.api.v1.HistoryRequest
+import kith.api.v1.MarkReadRequest
+import kotlin.time.Duration.Companion.seconds
+import kotlinx.coroutines.Job
+import kotlinx.coroutines.delay
+import kotlinx.coroutines.flow.MutableStateFlow
+import kotlinx.coroutines.flow.StateFlow
+import kotlinx.coroutines.flow.asStateFlow
+import kotlinx.coroutines.launch
+
+/** The messages of a chat in [KithClient.chats]. It loads the latest page by itself. Close it when the chat leaves the screen. */
+class Timeline internal constructor(private val client: KithClient, val chatId: Long) : Closeable {
+    private val messagesState = MutableStateFlow(emptyList<Message>())
+    private val hasOlderState = MutableStateFlow(true)
+    private val typingState = MutableStateFlow(emptySet<String>())
+    private val typingTimers = HashMap<String, Job>()
+    private var filling: Job? = null
+    private val log get() = client.cache[chatId]?.log
+
+    /** The sent messages, oldest first and without gaps, followed by the pending and failed ones. */
+    val messages: StateFlow<List<Message>> = messagesState.asStateFlow()
+
+    /** Whether [loadOlder] may find more messages. */
+    val hasOlder: StateFlow<Boolean> = hasOlderState.asStateFlow()
+
+    /** The IDs of the other users who are typing, recording or uploading. */
+    val typing: StateFlow<Set<String>> = typingState.asStateFlow()
+
+    /** Adds a page of older messages, if there are any. It throws `offline` without a connection. */
+    suspend fun loadOlder(): Unit = client.perform {
+        while (log?.hasOlder == true && loadPage() == 0) continue // A page can consist of deleted messages.
+    }
+
+    /** Marks the timeline's messages as read. The unread count changes at once, and the outbox tells the server. */
+    suspend fun markRead(): Unit = client.perform {
+        val chat = client.cache[chatId] ?: return@perform
+        val state = chat.dialog.state
+        val seq = chat.log.through
+        if (seq <= state.read || (state.unread == 0 && state.last.seq <= state.read)) return@perform
+        client.outbox.add(Api.Receipts.markRead(), MarkReadRequest.newBuilder().setConversationId(chatId).setSeq(seq).build())
+        chat.markRead(seq)
+        client.cache.changed(chat)
+        client.store.flush()
+    }
+
+    /** Stops updating the timeline. Its pending messages are still sent. */
+    override fun close() {
+        client.scope.launch {
+            filling?.cancel()
+            client.timelines.remove(this@Timeline)
+        }
+    }
+
+    internal fun publish() {
+        messagesState.value = client.outbox.withPending(chatId, log)
+        hasOlderState.value = log?.hasOlder ?: false
+        if (isShort() && filling?.isActive != true) filling = client.scope.launch { fill() }
+    }
+
+    internal fun setTyping(userId: String, active: Boolean) {
+        typingTimers.remove(userId)?.cancel()
+        if (active) {
+            typingTimers[userId] = client.scope.launch {
+                delay(TYPING_TTL)
+                setTyping(userId, false)
+            }
+        }
+        typingState.value = typingTimers.keys.toSet()
+    }
+
+    private fun isShort() = log?.let { it.hasOlder && it.messages.size < PAGE_SIZE } == true
+
+    private suspend fun fill() {
+        val backoff = Backoff(client.options)
+        while (true) {
+            client.awaitOnline()
+            if (!isShort()) return
+            try {
+                loadPage()
+            } catch (e: KithError) {
+                if (!e.retryable) return client.options.report(e)
+                backoff.pause()
+            }
+        }
+    }
+
+    private suspend fun loadPage(): Int {
+        val chat = client.cache[chatId] ?: return 0
+        val request = HistoryRequest.newBuilder().setConversationId(chatId).setLimit(PAGE_SIZE)
+        val added = chat.log.loadOlder { client.call(Api.Messages.history(), request.setBefore(it).build()) }
+        client.cache.changed(chat)
+        return added
+    }
+
+    companion object {
+        /** When a message arrives, a timeline drops its oldest messages beyond this limit. [loadOlder] brings them back. */
+        const val MAX_MESSAGES = 5000
+        private const val PAGE_SIZE = 50
+        private val TYPING_TTL = 6.seconds
+    }
+}
+
+/** The open timelines. It subscribes to their chats while they are large. */
+internal class Timelines(private val client: KithClient) {
+    private val open = LinkedHashSet<Timeline>()
+
+    fun isOpen(chatId: Long) = open.any { it.chatId == chatId }
+
+    fun add(timeline: Timeline) {
+        open += timeline
+        publish(setOf(timeline.chatId))
+    }
+
+    fun remove(timeline: Timeline) {
+        if (!open.remove(timeline) || isOpen(timeline.chatId)) return
+        client.connection.unwatch("c:${timeline.chatId}")
+        client.cache[timeline.chatId]?.let(client.cache::changed)
+    }
+
+    fun publish(chatIds: Set<Long>) {
+        for (timeline in open.filter { it.chatId in chatIds }) {
+            timeline.publish()
+            val channel = "c:${timeline.chatId}"
+            val chat = client.cache[timeline.chatId]
+            if (chat == null) {
+                client.connection.unwatch(channel)
+            } else if (chat.dialog.info.large) {
+                client.connection.watch(channel) {
+                    if (it.isEmpty()) client.sync.request() else client.sync.onEvent(channel, Event.parseFrom(it))
+                }
+            }
+        }
+    }
+
+    fun setTyping(chatId: Long?, userId: String, active: Boolean) {
+        if (userId != client.userId) open.filter { it.chatId == chatId }.forEach { it.setTyping(userId, active) }
+    }
+}

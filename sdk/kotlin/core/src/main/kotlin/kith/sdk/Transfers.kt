@@ -1,0 +1,145 @@
+package kith.sdk
+
+import java.io.File
+import java.io.FileOutputStream
+import java.io.IOException
+import java.io.RandomAccessFile
+import java.nio.file.Files
+import java.nio.file.StandardCopyOption
+import java.util.UUID
+import kith.api.v1.Api
+import kith.api.v1.BeginFileRequest
+import kith.sdk.stored.StoredUpload
+import kotlinx.coroutines.Dispatchers
+import kotlinx.coroutines.withContext
+import okhttp3.MediaType.Companion.toMediaType
+import okhttp3.Request
+import okhttp3.RequestBody.Companion.toRequestBody
+import okhttp3.Response
+
+/** Resumable uploads with tus 1.0.0, and resumable downloads with range requests. See docs/files.md. */
+internal class Transfers(private val client: KithClient) {
+    fun describe(file: File, mime: String, original: Boolean): StoredUpload {
+        if (!file.isFile || !file.canRead()) throw KithError(KithError.STORAGE, "the file is missing or unreadable")
+        return StoredUpload.newBuilder().setPath(file.absolutePath).setBytes(file.length()).setModifiedAt(file.lastModified())
+            .setMime(mime).setOriginal(original).setRequestId(randomId()).build()
+    }
+
+    /** Uploads a file outside of the outbox, continuing an unfinished upload of the same file. */
+    suspend fun uploadFile(fresh: StoredUpload, onProgress: (Float) -> Unit): String {
+        val key = Keys.UPLOAD + digest(fresh.toBuilder().clearRequestId().build().toByteArray())
+        val unfinished = client.store.read(Keys.UPLOAD)
+        for (other in (unfinished.keys - key).drop(MAX_UNFINISHED - 1)) client.store.defer(other) { null }
+        var state = unfinished[key]?.let { StoredUpload.parser().parseRecord(it) } ?: fresh
+        val save = { next: StoredUpload ->
+            state = next
+            client.store.defer(key) { next }
+        }
+        var progress = 0f
+        val ref = retrying({ progress }) {
+            upload(state, save) {
+                progress = it
+                onProgress(it)
+            }
+        }
+        client.store.flush(mapOf(key to null))
+        return ref
+    }
+
+    /** Makes one attempt to finish an upload, and returns its ref. [save] receives the state for the next attempt. */
+    suspend fun upload(upload: StoredUpload, save: (StoredUpload) -> Unit, onProgress: (Float) -> Unit): String {
+        val ref = upload.ref.ifEmpty {
+            val request = BeginFileRequest.newBuilder().setRequestId(upload.requestId).setName(File(upload.path).name)
+                .setBytes(upload.bytes).setMime(upload.mime).setOriginal(upload.original)
+            client.call(Api.Files.begin(), request.build()).ref.also {
+                save(upload.toBuilder().setRef(it).build())
+                client.store.flush()
+            }
+        }
+        var offset = if (upload.ref.isEmpty()) 0L else tus(ref, Request.Builder().head())
+        while (offset != null && offset < upload.bytes) {
+            onProgress(offset.toFloat() / upload.bytes)
+            val chunk = readChunk(upload, offset).toRequestBody("application/offset+octet-stream".toMediaType())
+            offset = tus(ref, Request.Builder().header("Upload-Offset", "$offset").patch(chunk))
+        }
+        if (offset == null) {
+            save(upload.toBuilder().clearRef().setRequestId(randomId()).build())
+            throw offline(IOException("the upload has expired, and must start again"))
+        }
+        onProgress(1f)
+        return ref
+    }
+
+    suspend fun download(ref: String, query: Map<String, String>, destination: File) {
+        val url = client.http.url("v1/files").addPathSegment(ref).apply { for ((name, value) in query) addQueryParameter(name, value) }.build()
+        val partial = File("${destination.path}.${digest("$url".toByteArray())}.part")
+        retrying(partial::length) {
+            val request = Request.Builder().url(url)
+            if (partial.length() > 0) request.header("Range", "bytes=${partial.length()}-")
+            client.tokens.withToken { token -> client.http.execute(request, token) { receive(it, partial) } }
+        }
+        accessStorage { Files.move(partial.toPath(), destination.toPath(), StandardCopyOption.REPLACE_EXISTING) }
+    }
+
+    private fun receive(response: Response, partial: File) {
+        if (response.code == 416 && partial.delete()) throw offline()
+        val input = response.requireSuccess().body!!.byteStream()
+        accessStorage { FileOutputStream(partial, response.code == 206) }.use { output ->
+            val buffer = ByteArray(DEFAULT_BUFFER_SIZE)
+            while (true) {
+                val count = input.read(buffer)
+                if (count < 0) break
+                accessStorage { output.write(buffer, 0, count) }
+            }
+        }
+    }
+
+    /** Sends a tus request, and returns the server's offset, or null if the upload no longer exists. */
+    private suspend fun tus(ref: String, request: Request.Builder): Long? = client.tokens.withToken { token ->
+        request.url(client.http.url("v1/uploads").addPathSegment(ref).build()).header("Tus-Resumable", "1.0.0")
+        client.http.execute(request, token) {
+            when (it.code) {
+                404, 410 -> null
+                408, 409, 423, 460, 507 -> throw offline(IOException("HTTP status ${it.code}"))
+                else -> it.requireSuccess().header("Upload-Offset")?.toLongOrNull() ?: throw offline()
+            }
+        }
+    }
+
+    private suspend fun readChunk(upload: StoredUpload, offset: Long): ByteArray = withContext(Dispatchers.IO) {
+        val file = File(upload.path)
+        if (file.length() != upload.bytes || file.lastModified() != upload.modifiedAt) {
+            throw KithError(KithError.STORAGE, "the file was changed or deleted before its upload finished")
+        }
+        val chunk = ByteArray(minOf(CHUNK_BYTES, upload.bytes - offset).toInt())
+        accessStorage { RandomAccessFile(file, "r").use { it.apply { seek(offset) }.readFully(chunk) } }
+        chunk
+    }
+
+    /** Repeats [attempt] until it succeeds, or fails [MAX_STALLS] times in a row without changing [progress]. */
+    private suspend fun <T> retrying(progress: () -> Number, attempt: suspend () -> T): T {
+        val backoff = Backoff(client.options)
+        var stalls = 0
+        while (true) {
+            val before = progress()
+            try {
+                return attempt()
+            } catch (e: KithError) {
+                stalls = if (progress() == before) stalls + 1 else 0
+                if (!e.retryable || stalls == MAX_STALLS) throw e
+                if (stalls == 0) backoff.reset()
+                backoff.pause()
+            }
+        }
+    }
+
+    private fun digest(bytes: ByteArray) = UUID.nameUUIDFromBytes(bytes).toString()
+
+    private companion object {
+        const val CHUNK_BYTES = 1L shl 20
+        const val MAX_STALLS = 6
+
+        /** Limits the records of abandoned uploads. */
+        const val MAX_UNFINISHED = 100
+    }
+}

@@ -1,0 +1,130 @@
+package kith.sdk
+
+import java.io.File
+import kith.api.v1.*
+import kith.sdk.place.*
+import kotlin.random.Random
+import kotlin.test.*
+import kotlinx.coroutines.*
+import kotlinx.coroutines.flow.first
+import org.junit.AfterClass
+
+/** Covers the parts of the client that the conformance suite does not reach. */
+class KithClientTest {
+    @Test
+    fun plaintextForEncryptedChatStaysOnDevice() = test("ann") { client ->
+        val chat = client.createGroup(encrypted = true)
+        assertEquals("encryption_required", assertFailsWith<KithError> { client.send(chat, "secret") }.reason)
+        val draft = SetDraftRequest.newBuilder().setConversationId(chat).setText("secret").build()
+        assertEquals("encryption_required", assertFailsWith<KithError> { client.call(Api.Dialogs.setDraft(), draft) }.reason)
+
+        // Before the chat has synced, only the server knows that it is encrypted.
+        val unsynced = PlaintextGuard(Cache(client.store, { false }, {}), client.connection)
+        assertEquals("encryption_required", assertFailsWith<KithError> { client.perform { unsynced.check("Messages.Send", chat) } }.reason)
+
+        val storage = MemoryStorage()
+        KithClient.open("http://127.0.0.1:1", storage, server.token("ann")).apply { send(chat, "secret") }.close()
+        test("ann", storage) {
+            it.outbox.flush()
+            assertEquals("encryption_required", it.outbox.items.value.single().error?.reason) // The server's reason differs.
+        }
+    }
+
+    @Test
+    fun uploadResumesAfterRestart() {
+        val storage = MemoryStorage()
+        val file = File(server.dir, "upload").apply { writeBytes(Random(1).nextBytes(2 shl 20)) }
+        test("bob", storage) { client -> assertFailsWith<IllegalStateException> { client.upload(file, original = true) { check(it == 0f) } } }
+        test("bob", storage) { client ->
+            val progress = ArrayList<Float>()
+            val ref = client.upload(file, original = true) { progress += it }
+            assertEquals(listOf(0.5f, 1f), progress)
+
+            // A download that cannot replace its destination leaves its partial file.
+            val copy = File(server.dir, "copy").apply { resolve("obstacle").mkdirs() }
+            assertEquals("storage", assertFailsWith<KithError> { client.download(ref, copy) }.code)
+            copy.deleteRecursively()
+            server.dir.listFiles()!!.single { it.extension == "part" }.writeBytes(ByteArray(100))
+            client.download(ref, copy)
+            assertContentEquals(file.readBytes().apply { fill(0, 0, 100) }, copy.readBytes())
+        }
+    }
+
+    @Test
+    fun replyKeepsItsIdAndFollowsEditsOfItsQuote() = test("cat") { client ->
+        val chat = client.createGroup()
+        val messages = client.timeline(chat).messages
+        val question = client.send(chat, "Noon?")
+        val seq = messages.first { it.firstOrNull()?.seq != null }.single().seq!!
+        val answer = client.send(chat, "Yes", replyTo = seq)
+        client.edit(chat, seq, "One?")
+        client.outbox.flush()
+        assertEquals(listOf(question, answer), messages.first { it.last().body.replied.content.text.text == "One?" }.map { it.id })
+    }
+
+    @Test
+    fun editingCaptionKeepsFile() = test("gus") { client ->
+        val chat = client.createGroup()
+        val messages = client.timeline(chat).messages
+        client.sendFile(chat, File(server.dir, "notes").apply { writeText("notes") }, caption = "old")
+        val sent = messages.first { it.firstOrNull()?.seq != null }.single()
+        client.edit(chat, sent.seq!!, "new")
+        assertEquals(sent.content.fileRef, messages.first { it.firstOrNull()?.text == "new" }.single().content.fileRef)
+    }
+
+    @Test
+    fun closingEndsWaitingCalls() = runBlocking {
+        val client = KithClient.open("http://127.0.0.1:1", MemoryStorage(), server.token("dan"))
+        assertEquals("too_large", assertFailsWith<KithError> { client.send(1, "a".repeat(2 shl 20)) }.code)
+        client.send(1, "Hello")
+        val flush = async(start = CoroutineStart.UNDISPATCHED) { assertFailsWith<KithError> { client.outbox.flush() } }
+        client.close()
+        assertEquals("client_closed", flush.await().reason)
+    }
+
+    @Test
+    fun remoteSignOutErasesLocations() {
+        val storage = MemoryStorage()
+        test("eve", storage) { client ->
+            Proximity.open(client).addPrivatePlace(Fix(52.5, 13.4, 10.0, System.currentTimeMillis()))
+            assertNotEquals(emptyMap(), storage.read("place/"))
+            runCatching { client.call(Api.Accounts.delete(), DeleteAccountRequest.newBuilder().setUserId("eve").build()) }
+            client.status.first { it == Status.SIGNED_OUT }
+        }
+        assertEquals(emptyMap(), storage.read(""))
+    }
+
+    @Test
+    fun firstCallWaitsForSlowConnection() = runBlocking {
+        val token = server.token("fay")
+        val client = KithClient.open(server.url, MemoryStorage(), getToken = { token.also { delay(8500) } }) // TOKEN_WAIT + CONNECT_WAIT is 8 s.
+        client.createGroup()
+        client.close()
+    }
+
+    private suspend fun KithClient.createGroup(encrypted: Boolean = false): Long {
+        val id = call(Api.Groups.create(), CreateGroupRequest.newBuilder().setName("Club").setEncrypted(encrypted).build()).conversationId
+        chats.first { it.isNotEmpty() }
+        return id
+    }
+
+    private fun test(user: String, storage: Storage = MemoryStorage(), body: suspend (KithClient) -> Unit): Unit = runBlocking {
+        val client = KithClient.open(server.url, storage, server.token(user))
+        try {
+            withTimeout(120_000) {
+                client.awaitOnline()
+                body(client)
+            }
+        } finally {
+            client.close()
+        }
+    }
+
+    companion object {
+        private val server by lazy { TestServer() }
+
+        @AfterClass
+        @JvmStatic
+        fun stopServer() = server.close()
+    }
+}

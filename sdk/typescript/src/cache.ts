@@ -1,0 +1,102 @@
+// Persists the state that the server can restore: the sync token, dialogs, logs and user cards.
+
+import { effect } from '@preact/signals-core';
+import { KithError } from './errors.ts';
+import { empty, type Log } from './log.ts';
+import type { Storage } from './storage.ts';
+import { createTimers } from './timers.ts';
+
+const prefix = 'cache:';
+
+/** The format of cached values. A cache in another format is dropped. */
+const version = 1;
+
+/** How long changes are collected before they are written, in ms. */
+const writeDelay = 1000;
+
+const isList = (value: unknown) => Array.isArray(value) && value.every((item) => item && typeof item === 'object');
+
+function isValid([key, value]: [string, unknown]): boolean {
+  if (key === 'token') return typeof value === 'string';
+  return isList(key.startsWith('log:') ? (value as Log | undefined)?.rows : value);
+}
+
+/** createCache returns a cache. Unless `isWriter` is set, it stores nothing until `takeOver`. */
+export function createCache(storage: Storage, onError: (error: unknown) => void, isWriter = true) {
+  const timers = createTimers();
+  const readers = new Map<string, () => unknown>();
+  const dirty = new Set<string>();
+  let scheduled = false;
+  let failing = false;
+  let lastWrite = Promise.resolve();
+
+  /** load returns the cached values. It drops all of them if one is unreadable, or if the storage has lost data. */
+  async function load(hasLostData: () => boolean): Promise<Map<string, unknown>> {
+    const values = new Map<string, unknown>();
+    for (const [key, row] of await storage.read(prefix))
+      values.set(key.slice(prefix.length), Array.isArray(row) && row[0] === version ? row[1] : undefined);
+    const valid = [...values].every(isValid);
+    if (valid && !hasLostData()) return values;
+    if (!valid) onError(new KithError('storage', 'the cache is unreadable and was dropped'));
+    for (const key of values.keys()) dirty.add(key);
+    await flush(); // Deletes the keys, because they have no reader yet.
+    return new Map();
+  }
+
+  function autosave(key: string, read: () => unknown) {
+    readers.set(key, read);
+    let first = true;
+    effect(() => {
+      read();
+      if (!first) markDirty(key);
+      first = false;
+    });
+  }
+
+  function markDirty(key: string) {
+    dirty.add(key);
+    if (!scheduled) timers.after(writeDelay, flush);
+    scheduled = true;
+  }
+
+  /**
+   * write stores all changes in one batch, so that the sync token is never ahead of the state that it covers.
+   * After a failure, the next batch includes the same keys.
+   */
+  async function write() {
+    scheduled = false;
+    if (!isWriter) return;
+    const changes = [...dirty].map((key) => [key, readers.get(key)?.()] as const);
+    if (!changes.length) return;
+    dirty.clear();
+    try {
+      await storage.write(
+        changes.map(([key, value]) => [
+          prefix + key,
+          value === undefined || value === empty ? undefined : [version, value],
+        ]),
+      );
+      failing = false;
+    } catch (error) {
+      for (const [key] of changes) markDirty(key);
+      if (!failing) onError(error);
+      failing = true;
+    }
+  }
+
+  const flush = () => (lastWrite = lastWrite.then(write));
+
+  /** takeOver replaces the cache that another tab wrote, which may match a different sync token. */
+  async function takeOver() {
+    for (const key of (await storage.read(prefix)).keys()) markDirty(key.slice(prefix.length));
+    for (const key of readers.keys()) markDirty(key);
+    isWriter = true;
+  }
+
+  function close() {
+    timers.close();
+    return flush();
+  }
+
+  return { load, autosave, takeOver, close };
+}

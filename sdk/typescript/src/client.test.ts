@@ -1,0 +1,196 @@
+// Tests of races and resources that the conformance suite cannot control. They use a fake server and fake timers.
+
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { KithClient, KithError, memoryStorage, type ClientOptions } from './index.ts';
+
+const tokenOf = (sub: string) => `header.${btoa(JSON.stringify({ sub }))}.signature`;
+const message = (seq: number, text: string, by = 'bob') => ({
+  type: 'MessageSent',
+  seq,
+  by,
+  body: { content: { text: { text } } },
+});
+const syncPage = (head: number, ...events: object[]) => ({
+  token: `${head}`,
+  dialogs: [{ dialog: { conversation_id: 1, info: { type: 'GROUP' }, state: { head } }, through: head, events }],
+});
+const settle = () => vi.advanceTimersByTimeAsync(500);
+
+/** open returns a client whose chat 1 has one message. Each later request waits for `reply`. */
+async function open(options: Partial<ClientOptions> = {}) {
+  const requests: { id: number; method: string }[] = [];
+  let receive = (_frame: object) => {};
+  class FakeSocket {
+    onopen?: () => void;
+    onmessage?: (event: object) => void;
+    constructor() {
+      receive = (frame) => this.onmessage?.({ data: JSON.stringify(frame) });
+      queueMicrotask(() => this.onopen?.());
+    }
+    send(text: string) {
+      for (const { id, connect, rpc } of text.split('\n').map((line) => JSON.parse(line))) {
+        if (connect) queueMicrotask(() => receive({ id, connect: { ping: 25, subs: { 'c:1': {} } } }));
+        else requests.push({ id, method: rpc?.method });
+      }
+    }
+    close() {}
+  }
+  async function reply(method: string, data: object) {
+    await settle();
+    const index = requests.findIndex((request) => request.method === method);
+    expect(index, method).not.toBe(-1);
+    receive({ id: requests.splice(index, 1)[0]!.id, rpc: { data } });
+    await settle();
+  }
+  async function push(data: object) {
+    receive({ push: { channel: 'c:1', pub: { data } } });
+    await settle();
+  }
+  const kith = await KithClient.open({
+    url: 'http://kith.test',
+    token: tokenOf('ann'),
+    websocket: FakeSocket,
+    ...options,
+  });
+  await reply('Dialogs.List', {});
+  await reply('Dialogs.Sync', syncPage(5));
+  const timeline = kith.timeline(1);
+  await reply('Messages.History', { events: [message(5, 'first')], more_before: true });
+  return { kith, timeline, reply, push, texts: () => timeline.messages.value.map((m) => m.text) };
+}
+
+beforeEach(() => void vi.useFakeTimers());
+afterEach(() => void vi.useRealTimers());
+
+test('editing a caption keeps the photo', async () => {
+  const { kith, push } = await open();
+  await push({ ...message(6, '', 'ann'), body: { content: { image: { media: { ref: 'a' }, caption: 'old' } } } });
+  await kith.edit(1, 6, 'new');
+  expect(kith.outbox.items.value[0]?.request).toMatchObject({
+    content: { image: { media: { ref: 'a' }, caption: 'new' } },
+  });
+  await kith.close();
+});
+
+test('an exception in a subscriber does not fail send', async () => {
+  const onError = vi.fn();
+  const { kith, timeline } = await open({ onError });
+  timeline.messages.subscribe((messages) => messages.map((m) => m.seq!.toString()));
+  await kith.send(1, 'has no seq yet');
+  expect(onError).toHaveBeenCalled();
+  await kith.close();
+});
+
+test('two clients share no state, and leave no timer after close', async () => {
+  const [ann, cat] = [await open(), await open({ token: tokenOf('cat') })];
+  await ann.push(message(6, 'for ann'));
+  await cat.kith.send(1, 'from cat');
+  expect(ann.texts()).toEqual(['first', 'for ann']);
+  expect(cat.texts()).toEqual(['first', 'from cat']);
+  cat.kith.watchUser('bob');
+  cat.kith.sendTyping(1);
+  cat.timeline.markRead();
+  await settle();
+  const flushed = expect(cat.kith.outbox.flush()).rejects.toMatchObject({ code: 'offline' });
+  await ann.kith.close();
+  expect(cat.kith.status.value).toBe('online');
+  await cat.kith.close();
+  await flushed;
+  await vi.advanceTimersByTimeAsync(0);
+  expect(vi.getTimerCount()).toBe(0);
+});
+
+test('an event after a gap waits for the sync', async () => {
+  const { push, reply, texts } = await open();
+  await push(message(7, 'third'));
+  await push(message(8, 'fourth'));
+  expect(texts()).toEqual(['first']);
+  await reply('Dialogs.Sync', syncPage(7, message(6, 'second'), message(7, 'third')));
+  expect(texts()).toEqual(['first', 'second', 'third', 'fourth']);
+});
+
+test('a slow history page does not bring back a deleted message', async () => {
+  const { timeline, push, reply, texts } = await open();
+  void timeline.loadOlder();
+  await push({ type: 'MessageRevoked', seq: 6, body: { seq: 4 } });
+  await reply('Messages.History', { events: [message(3, 'kept'), message(4, 'deleted')] });
+  expect(texts()).toEqual(['kept', 'first']);
+});
+
+test('equal messages keep their IDs, whether the reply or the event comes first', async () => {
+  const { kith, timeline, push, reply } = await open();
+  const ids = await Promise.all([kith.send(1, 'ok'), kith.send(1, 'ok')]);
+  const seen = new Set<string>();
+  timeline.messages.subscribe((messages) => void seen.add(messages.map((m) => m.id).join()));
+  await reply('Messages.Send', { seq: 6 });
+  await push(message(6, 'ok', 'ann'));
+  await push(message(7, 'ok', 'ann'));
+  await reply('Messages.Send', { seq: 7 });
+  expect([...seen]).toEqual([`1:5,${ids}`]);
+  expect(timeline.messages.value.map((m) => m.seq)).toEqual([5, 6, 7]);
+});
+
+test('a client that opened offline stops if its token belongs to another user', async () => {
+  const storage = memoryStorage();
+  const first = await open({ storage });
+  await first.kith.send(1, 'unsent');
+  await first.kith.close();
+  const getToken = vi.fn().mockRejectedValue(new Error('offline'));
+  const kith = await KithClient.open({ ...first.kith.options, token: undefined, getToken, onError() {} });
+  expect([kith.userId, kith.chats.value.length, kith.outbox.items.value.length]).toEqual(['ann', 1, 1]);
+  getToken.mockResolvedValue(tokenOf('eve'));
+  await vi.advanceTimersByTimeAsync(20_000);
+  expect([kith.status.value, kith.chats.value, kith.outbox.items.value]).toEqual(['signed_out', [], []]);
+  expect(JSON.stringify([...(await storage.read(''))])).toContain('unsent');
+});
+
+test('calls and the outbox use HTTP for the methods that need it', async () => {
+  const fetch = vi.fn().mockResolvedValue({ ok: true, json: async () => ({}) });
+  const { kith } = await open({ fetch });
+  await kith.call('SignIn.Methods', {});
+  await kith.outbox.enqueue('Premium.Refresh', {});
+  await kith.outbox.flush();
+  expect(fetch.mock.calls.map(([url, { headers }]) => [url, headers.Authorization])).toEqual([
+    ['http://kith.test/v1/SignIn.Methods', undefined],
+    ['http://kith.test/v1/Premium.Refresh', `Bearer ${tokenOf('ann')}`],
+  ]);
+});
+
+test('signOut erases the data of a session that ended while the app was closed', async () => {
+  const storage = memoryStorage();
+  await (await open({ storage })).kith.close();
+  const erase = vi.fn();
+  const getToken = () => Promise.reject(new KithError('unauthorized', ''));
+  const kith = await KithClient.open({
+    url: 'http://kith.test',
+    storage,
+    getToken,
+    plugins: [() => ({ erase })],
+    onError() {},
+  });
+  await kith.signOut();
+  expect(await storage.read('')).toEqual(new Map());
+  expect(erase).toHaveBeenCalled();
+});
+
+test.each([
+  ['local', (kith: KithClient) => kith.signOut()],
+  ['remote', (kith: KithClient) => (kith.core.connection.closeCode.value = 4502)],
+])('a %s sign-out erases the storage and plugins, even if the app closes the client at once', async (_, signOut) => {
+  const erase = vi.fn();
+  const rows = memoryStorage();
+  const close = vi.fn(async () => expect(await rows.read('')).toEqual(new Map()));
+  const fetch = vi.fn().mockRejectedValue(new Error('offline'));
+  const { kith } = await open({ storage: { ...rows, close }, plugins: [() => ({ erase })], fetch, onError() {} });
+  kith.status.subscribe((status) => status === 'signed_out' && kith.close());
+  await signOut(kith);
+  await kith.close();
+  expect(erase).toHaveBeenCalledOnce();
+});
+
+test('a getToken that hangs is called again', async () => {
+  const getToken = vi.fn(() => new Promise<string>(() => {}));
+  void KithClient.open({ url: 'http://kith.test', getToken });
+  await vi.advanceTimersByTimeAsync(45_000);
+  expect(getToken).toHaveBeenCalledTimes(2);
+});

@@ -1,0 +1,508 @@
+import { batch, computed, signal, type ReadonlySignal } from '@preact/signals-core';
+import { createCache } from './cache.ts';
+import { countUnread, listChats, type Chat } from './chat.ts';
+import { codeSignedOut, createCore, type Core, type Person, type SyncEvent } from './core.ts';
+import { guardEncryptedChats } from './encrypted-chats.ts';
+import { fromProblem, KithError } from './errors.ts';
+import { Files, type DownloadOptions, type SendFileOptions, type UploadOptions } from './files.ts';
+import { post, withToken } from './http.ts';
+import { empty, find, fromPage } from './log.ts';
+import type { Method, Reply, Request } from './methods.ts';
+import { observable } from './observable.ts';
+import { createOutbox, loadOutbox, trackSentMessages, type Outbox } from './outbox.ts';
+import { platform } from './platform.ts';
+import { watchUser, type WatchedUser } from './presence.ts';
+import { createPush } from './push.ts';
+import { deleteOrphans } from './queued-files.ts';
+import { shared } from './shared.ts';
+import { memoryStorage, type Storage } from './storage.ts';
+import { httpMethods } from './tables.gen.ts';
+import { joinTabs } from './tabs.ts';
+import { withText } from './text.ts';
+import { createTimelines, type Timeline } from './timeline.ts';
+import { retryDelay, withTimeout, type Backoff } from './timers.ts';
+import { parseToken, type Auth } from './token.ts';
+import type { Content, FilePlace, PushAddress } from './types.ts';
+import { UserStorage, type Owner } from './user-storage.ts';
+
+/** How long `open` waits for a token, in ms. */
+const networkTimeout = 3000;
+
+/** How long `signOut` waits for the server, in ms. */
+const signOutTimeout = 5000;
+
+/** How long `getToken` may take before it is called again, in ms. */
+const tokenTimeout = 30_000;
+
+/** The minimum time between typing notifications in a chat, in ms. */
+const typingInterval = 3000;
+
+/** The disconnect code for a user who must first meet a requirement, such as accepting the terms. */
+const codeRestricted = 4503;
+
+/** The reasons of a failed refresh that erase the user's data. See "Signing out" in docs/sdks.md. */
+const revokedReasons = ['device_signed_out', 'own_account_deleted', 'refresh_token_reused'];
+
+/** ClientOptions configure a client. Set one of `token`, `getToken` and `auth`. */
+export interface ClientOptions {
+  /** The server's address, such as "https://chat.example.com". */
+  url: string;
+  /** An access token. Without `getToken`, the client is signed out when it expires. */
+  token?: string;
+  /** Fetches a new access token from your backend. Errors are retried, except a KithError with the code `unauthorized`. */
+  getToken?(): Promise<string>;
+  /** A session of Kith's built-in sign-in. */
+  auth?: Auth;
+  /** Holds the cache and the outbox. The default is memory, so unsent messages are lost when the app exits. */
+  storage?: Storage;
+  /** Optional modules, such as encryption. */
+  plugins?: readonly Plugin[];
+  /** Receives errors that no call can report, such as a corrupt storage. The default logs them. */
+  onError?(error: KithError): void;
+  /** Describes this device in the user's device list. */
+  device?: { model?: string; os?: string; app?: string; network_type?: string; carrier?: string };
+  /** The limit on outbox items. The default is 1,000. */
+  maxOutbox?: number;
+  /** Bounds the delay of reconnects and retries. */
+  backoff?: Backoff;
+  /** Replaces Date.now. */
+  now?(): number;
+  /** Replaces the WebSocket constructor. */
+  websocket?: unknown;
+  /** Replaces the global fetch. */
+  fetch?: typeof fetch;
+}
+
+/** Plugin attaches an optional module. It runs after the cache has loaded, and before anything is sent. */
+export type Plugin = (kith: KithClient) => PluginHandle | void | Promise<PluginHandle | void>;
+
+/** PluginHandle ends a plugin's work. */
+export interface PluginHandle {
+  close?(): unknown;
+  /** Deletes data outside the client's storage. A local or remote sign-out calls it after `close`. */
+  erase?(options: { keepOutbox: boolean }): unknown;
+}
+
+/** Status is `connecting` while offline. After `signed_out` or `closed`, open a new client to continue. */
+export type Status = 'connecting' | 'syncing' | 'online' | 'signed_out' | 'closed';
+
+const toContent = (content: string | Content) => (typeof content === 'string' ? { text: { text: content } } : content);
+
+/** KithClient keeps one user's chats in sync, and sends their messages. Its methods reject with a KithError. */
+export class KithClient {
+  /** The server's address, without a trailing slash. */
+  readonly url: string;
+  /** The options that the client was opened with. */
+  readonly options: ClientOptions;
+  /** The state of the connection. */
+  readonly status: ReadonlySignal<Status>;
+  /** The chat list: pinned chats first, and then by latest message. */
+  readonly chats: ReadonlySignal<readonly Chat[]>;
+  /** The number of unread messages, excluding muted and archived chats and message requests. */
+  readonly unreadCount: ReadonlySignal<number>;
+  /** The commands that the server has not acknowledged. */
+  readonly outbox: Outbox;
+  /** The bytes sent so far by running `sendFile` uploads, by message ID. */
+  readonly uploadProgress: ReadonlySignal<ReadonlyMap<string, number>>;
+  /** Live events and signals. Changes that arrive by sync are not reported. `subscribe` returns a function that unsubscribes. */
+  readonly events: { subscribe(listener: (event: SyncEvent) => void): () => void };
+  /** timeline opens a live view of a chat. Close it when it leaves the screen. */
+  readonly timeline: (chatId: number) => Timeline;
+  /** watchUser subscribes to a user's profile and presence. A shared chat may make more fields visible. */
+  readonly watchUser: (userId: string, chatId?: number) => WatchedUser;
+  /** The low-level API, for plugins. It can change between versions. */
+  readonly core: Core;
+
+  readonly #storage: UserStorage;
+  readonly #cache: ReturnType<typeof createCache>;
+  readonly #files: Files;
+  readonly #push: ReturnType<typeof createPush>;
+  readonly #plugins: PluginHandle[] = [];
+  readonly #ended = signal<'signed_out' | 'closed' | undefined>(undefined);
+  readonly #encryptedChats = new Set<number>();
+  readonly #typingIn = new Set<number>();
+  #owner?: Owner;
+  #token?: string;
+  #fetchingToken?: Promise<string>;
+  #starting?: Promise<void>;
+  #stopping?: Promise<void>;
+  #erasing?: Promise<unknown>;
+  #closing?: Promise<void>;
+
+  /**
+   * open loads the stored state, and connects in the background. If it cannot get a token, it shows the chats of
+   * the storage's last user. It rejects with `storage` if the storage cannot be read at all.
+   */
+  static async open(options: ClientOptions): Promise<KithClient> {
+    if (!/^https?:\/\//.test(options.url)) throw new KithError('invalid', 'url must start with http:// or https://');
+    if (!options.token && !options.getToken && !options.auth)
+      throw new KithError('invalid', 'token, getToken or auth is required');
+    const kith = new KithClient(options);
+    try {
+      await kith.#open();
+    } catch (error) {
+      await kith.close();
+      throw error;
+    }
+    return kith;
+  }
+
+  private constructor(options: ClientOptions) {
+    this.options = options;
+    this.url = options.url.replace(/\/+$/, '');
+    this.#storage = new UserStorage(options.storage ?? memoryStorage(), this.#report);
+    this.#cache = createCache(this.#storage, this.#report, !options.storage?.sharedName);
+    const core = (this.core = this.#createCore());
+    const { closeCode, connected } = core.connection;
+    const sent = trackSentMessages(core);
+    guardEncryptedChats(core, (method, request) => this.callServer(method, request));
+    const stopped = computed(() => {
+      if (this.#ended.value === 'closed') return new KithError('offline', 'the client is closed');
+      return this.#ended.value && new KithError('unauthorized', 'the user is signed out');
+    });
+    this.status = observable(
+      () => this.#ended.value ?? (!connected.value ? 'connecting' : core.sync.catchingUp.value ? 'syncing' : 'online'),
+      core.onError,
+    );
+    this.chats = observable(() => listChats(core, sent), core.onError);
+    this.unreadCount = observable(() => countUnread(this.chats.value), core.onError);
+    this.outbox = createOutbox(core, stopped, Boolean(options.storage?.sharedName), options.maxOutbox);
+    this.events = { subscribe: core.sync.onEvent };
+    this.timeline = createTimelines(core, sent);
+    this.watchUser = shared((id: string, chat?: number) => watchUser(core, id, chat));
+    const ended = new AbortController();
+    this.#ended.subscribe((status) => status && ended.abort());
+    this.#files = new Files(this, ended.signal);
+    this.uploadProgress = this.#files.progress;
+    this.#push = createPush(core, ended.signal);
+    closeCode.subscribe((code) => {
+      if (!code) return;
+      if (code === codeSignedOut) this.#erase().catch(this.#report);
+      const message = `the server ended the connection with code ${code}`;
+      this.#endSession(
+        new KithError(code === codeRestricted ? 'restricted' : 'unauthorized', message, {
+          params: { close_code: `${code}` },
+        }),
+      );
+    });
+  }
+
+  /** The user's ID. It is empty while a client with a new storage waits for its first token. */
+  get userId(): string {
+    return this.core.store.me.value;
+  }
+
+  /** The tenant that the token names. */
+  get tenant(): string {
+    return this.#owner?.tenant ?? '';
+  }
+
+  /** The device that the token names. */
+  get deviceId(): string {
+    return this.#owner?.device ?? '';
+  }
+
+  /** The user's part of the storage, for plugins. `signOut` erases it. */
+  get storage(): Storage {
+    return this.#storage;
+  }
+
+  /** user returns a user's cached card, and fetches it if necessary. Use `watchUser` for live presence. */
+  user(userId: string): ReadonlySignal<Person> {
+    return observable(() => this.core.people.person(userId), this.#report);
+  }
+
+  /** openDirect returns the ID of the direct chat with a user. Creating the chat needs a connection. */
+  async openDirect(userId: string): Promise<number> {
+    const known = this.chats.peek().find((c) => c.peer === userId && !c.isRequest && !c.dialog.info?.encrypted);
+    if (known && !this.core.connection.connected.peek()) return known.id;
+    return (await this.call('Directs.Open', { user_id: userId })).conversation_id!;
+  }
+
+  /** send queues a message, and returns its ID once it is stored. `fields` sets more of the request, such as `reply`. */
+  send(
+    chatId: number,
+    content: string | Content,
+    fields?: Omit<Request<'Messages.Send'>, 'conversation_id' | 'content' | 'request_id'>,
+  ): Promise<string> {
+    this.#typingIn.delete(chatId);
+    return this.outbox.enqueue('Messages.Send', { ...fields, conversation_id: chatId, content: toContent(content) });
+  }
+
+  /**
+   * edit queues a change to a sent message, and returns the outbox item's ID. A string replaces only the text or
+   * caption, and needs a connection if the message is not cached.
+   */
+  async edit(chatId: number, seq: number, change: string | Content): Promise<string> {
+    const content = typeof change === 'string' ? withText(await this.#contentOf(chatId, seq), change) : change;
+    if (!content) throw new KithError('invalid', 'the message has no text or caption');
+    return this.outbox.enqueue('Messages.Edit', { conversation_id: chatId, seq, content });
+  }
+
+  /** delete queues the deletion of a message for everyone, and returns the outbox item's ID. */
+  delete(chatId: number, seq: number): Promise<string> {
+    return this.outbox.enqueue('Messages.Revoke', { conversation_id: chatId, seq });
+  }
+
+  /** sendFile queues a message with a copy of a file, and returns its ID. The upload resumes after a restart. */
+  sendFile(chatId: number, file: Blob | Uint8Array, options: SendFileOptions = {}): Promise<string> {
+    return this.#files.send(chatId, file, options);
+  }
+
+  /** upload uploads a file without copying it, and returns its ref. It resumes after network errors. */
+  upload(file: Blob | Uint8Array, options: UploadOptions = {}): Promise<string> {
+    return this.#files.upload(file, options);
+  }
+
+  /** download fetches a file. For an attachment, pass its `ref` and the message's `conversation_id` and `seq`. */
+  download(file: FilePlace, options: DownloadOptions = {}): Promise<Blob> {
+    return this.#files.download(file, options);
+  }
+
+  /** registerPush registers a push token, and waits while offline. Call it at each start. It needs the `push` consent. */
+  registerPush(address: PushAddress): Promise<void> {
+    return this.#push.register(address);
+  }
+
+  /** setForeground reports whether the app is on screen. While it is, the user's devices get no message pushes. */
+  setForeground(foreground: boolean): void {
+    this.#push.foreground.value = foreground;
+  }
+
+  /** sendTyping shows that the user is typing. It is rate-limited and best effort, so call it on every keystroke. */
+  sendTyping(chatId: number): void {
+    if (this.#typingIn.has(chatId) || !this.core.connection.connected.peek()) return;
+    this.#typingIn.add(chatId);
+    this.core.timers.after(typingInterval, () => this.#typingIn.delete(chatId));
+    this.call('Typing.Type', { conversation_id: chatId }).catch(() => {});
+  }
+
+  /** call invokes any API method once. Use `outbox.enqueue` for a command that must survive being offline. */
+  async call<M extends Method>(method: M, request: Request<M>): Promise<Reply<M>> {
+    return (
+      (this.core.hooks.route?.(method, request) as Promise<Reply<M>> | undefined) ?? this.callServer(method, request)
+    );
+  }
+
+  /** callServer is like call, but bypasses plugins. Never pass it the content of an encrypted chat. */
+  async callServer<M extends Method>(method: M, request: Request<M>): Promise<Reply<M>> {
+    if (this.#closing) throw new KithError('offline', 'the client is closed');
+    return this.core.connection.callServer(method, request);
+  }
+
+  /** getToken returns the current access token, or a new one if `refresh` is set. */
+  async getToken(refresh = false): Promise<string> {
+    if (this.#token && !refresh) return this.#token;
+    return (this.#fetchingToken ??= this.#fetchToken(refresh).finally(() => (this.#fetchingToken = undefined)));
+  }
+
+  /**
+   * signOut erases the user's local data, including unsent messages, and signs the device out if the server is
+   * reachable. Call `close` afterward to release the storage.
+   */
+  async signOut(): Promise<void> {
+    if (this.#closing) throw new KithError('offline', 'the client is closed');
+    const erased = this.#erase({ tellServer: true });
+    this.#ended.value = 'signed_out';
+    await erased;
+  }
+
+  /** close disconnects, saves the cache and closes the storage. Unsent messages are sent after the next `open`. */
+  close(): Promise<void> {
+    this.#ended.value = 'closed';
+    return (this.#closing ??= this.#stop()
+      .finally(() => this.#erasing)
+      .finally(() => this.options.storage?.close?.()));
+  }
+
+  async #contentOf(chatId: number, seq: number): Promise<Content> {
+    const message =
+      find(this.core.store.log(chatId).peek(), seq) ??
+      find(fromPage(await this.call('Messages.History', { conversation_id: chatId, before: seq + 1, limit: 1 })), seq);
+    if (message?.body.content) return message.body.content;
+    throw new KithError('not_found', 'the message was not found', { reason: 'message_not_found' });
+  }
+
+  #createCore(): Core {
+    const { backoff, device, websocket = platform.websocket, now = () => Date.now() } = this.options;
+    return createCore({
+      url: this.url,
+      websocket,
+      backoff,
+      now,
+      serverNow: now,
+      strictOrder: true,
+      callHttp: (method, request) => this.#callHttp(method, request as never),
+      storage: this.#storage,
+      autosave: this.#cache.autosave,
+      toError: fromProblem,
+      onError: this.#report,
+      device: () => ({ sdk: 'kith-typescript', ...device }),
+      getToken: () =>
+        this.getToken(Boolean(this.#token)).catch((error: KithError) => {
+          if (error.code !== 'unauthorized') throw error;
+          this.#endSession(error);
+          return '';
+        }),
+      encrypted: {
+        has: (id = 0) => id < 0 || this.#encryptedChats.has(id),
+        add: (id) => {
+          if (this.core.encrypted.has(id)) return;
+          this.#encryptedChats.add(id);
+          this.#storage.write([[`encrypted:${id}`, true]]).catch(this.#report);
+        },
+      },
+    });
+  }
+
+  #callHttp<M extends Method>(method: M, request: Request<M>): Promise<Reply<M>> | undefined {
+    // A restricted user cannot connect, but can meet the requirements over HTTP.
+    if (this.#stopping || (!(method in httpMethods) && !this.#ended.peek())) return undefined;
+    const send = (token?: string) => post(this.url, method, request, { token, fetch: this.options.fetch });
+    return httpMethods[method] === false ? send() : withToken(this, send);
+  }
+
+  async #open() {
+    const lastOwner = await this.#storage.lastOwner();
+    await Promise.race([this.#tryToken(), this.core.timers.sleep(networkTimeout)]);
+    const owner = parseToken(this.#token ?? '') ?? lastOwner;
+    if (this.#ended.peek()) return;
+    if (owner) await (this.#starting = this.#start(owner));
+    else this.#startWithFirstToken().catch((error) => this.#endSession(error));
+  }
+
+  #tryToken(): Promise<string | void> {
+    return this.getToken().catch((error: KithError) => {
+      if (error.code === 'unauthorized') this.#endSession(error);
+    });
+  }
+
+  async #startWithFirstToken() {
+    for (let attempt = 0; !this.#ended.peek(); attempt++) {
+      if (this.#token) return (this.#starting = this.#start(parseToken(this.#token)!));
+      await this.core.timers.sleep(retryDelay(attempt, this.options.backoff));
+      await this.#tryToken();
+    }
+  }
+
+  async #start(owner: Owner) {
+    const { store, sync, outbox } = this.core;
+    this.#owner = owner;
+    await this.#storage.select(owner);
+    for (const key of (await this.#storage.read('encrypted:')).keys())
+      this.#encryptedChats.add(Number(key.split(':')[1]));
+    const items = await loadOutbox(this.core);
+    await deleteOrphans(this.core);
+    const cache = await this.#cache.load(() => this.#storage.hasLostData);
+    if (this.#ended.peek()) return;
+    store.me.value = owner.user;
+    sync.load(cache);
+    const sharedName = this.options.storage?.sharedName;
+    const onSignOut = (keepOutbox: boolean) => {
+      this.#erase({ keepOutbox, tellServer: !keepOutbox }).catch(this.#report);
+      if (!this.#closing) this.#ended.value = 'signed_out';
+    };
+    if (sharedName) this.#plugins.push(joinTabs(this, sharedName, this.#cache, onSignOut));
+    await this.#attachPlugins();
+    if (this.#ended.peek()) return;
+    outbox.add(items);
+    sync.connect(this.#token ?? '');
+  }
+
+  async #attachPlugins() {
+    for (const plugin of this.options.plugins ?? []) this.#plugins.push((await plugin(this)) ?? {});
+  }
+
+  /** selectLastOwner lets signOut erase the data of a session that had already ended when the client opened. */
+  async #selectLastOwner() {
+    this.#owner = await this.#storage.lastOwner();
+    if (!this.#owner) return;
+    await this.#storage.select(this.#owner);
+    this.core.store.me.value = this.#owner.user;
+    await this.#attachPlugins();
+  }
+
+  async #fetchToken(refresh: boolean): Promise<string> {
+    const { auth, getToken } = this.options;
+    let token = refresh ? undefined : this.options.token;
+    try {
+      token ||= await withTimeout(tokenTimeout, auth ? auth.getToken(refresh) : getToken?.());
+    } catch (cause) {
+      if (!(cause instanceof KithError)) throw new KithError('offline', 'getToken failed', { cause });
+      if (revokedReasons.includes(cause.reason ?? '') && !this.#erasing) {
+        // A restored server also returns device_signed_out.
+        this.#erase({ keepOutbox: cause.reason === 'device_signed_out' }).catch(this.#report);
+        this.#endSession(cause);
+      }
+      throw cause;
+    }
+    if (!auth && !getToken && !token) throw new KithError('unauthorized', 'the token has expired');
+    const session = parseToken(token?.trim() ?? '');
+    // A captive portal can answer getToken with its own page, so that case is retried.
+    if (!session)
+      throw new KithError(token === this.options.token ? 'unauthorized' : 'offline', 'the token is not a JWT');
+    if (this.#owner && (session.user !== this.#owner.user || session.tenant !== this.#owner.tenant)) {
+      const error = new KithError('unauthorized', 'the token belongs to another user; open a new client');
+      this.#endSession(error);
+      void this.#storage.remember(session);
+      this.#stop().then(() => this.#clearMemory(), this.#report);
+      throw error;
+    }
+    return (this.#token = session.token);
+  }
+
+  /** endSession disconnects for good. It keeps the stored outbox, which is sent when the same user signs in again. */
+  #endSession(error: KithError) {
+    if (this.#ended.peek()) return;
+    this.#ended.value = 'signed_out';
+    this.core.connection.disconnect();
+    this.#report(error);
+  }
+
+  /** erase stops the client and deletes the user's data. Call it before changing the status, so that `close` waits for it. */
+  async #erase({ keepOutbox = false, tellServer = false } = {}) {
+    if (this.#closing) return;
+    this.#starting ??= this.#selectLastOwner().catch(this.#report);
+    const erased = Promise.all([this.#stop(), this.#erasing]).then(async () => {
+      const options = { timeout: signOutTimeout, fetch: this.options.fetch };
+      const signOut = (token: string) =>
+        post(this.url, 'Devices.SignOut', { device_id: this.deviceId }, { ...options, token });
+      if (tellServer) await withTimeout(signOutTimeout, withToken(this, signOut)).catch(() => {});
+      this.#token = undefined;
+      this.#clearMemory();
+      await Promise.all([
+        this.#storage.erase(keepOutbox),
+        this.options.auth?.signOut?.(),
+        ...this.#plugins.map((plugin) => plugin.erase?.({ keepOutbox })),
+      ]);
+    });
+    this.#erasing = erased.catch(() => {}); // The caller reports it.
+    await erased;
+  }
+
+  #stop(): Promise<void> {
+    return (this.#stopping ??= (async () => {
+      this.core.connection.disconnect();
+      await this.#starting?.catch(() => {}); // Already reported.
+      this.core.timers.close();
+      await Promise.allSettled(this.#plugins.map(async (plugin) => plugin.close?.()));
+      await this.#cache.close();
+      this.#storage.seal();
+    })());
+  }
+
+  #clearMemory() {
+    const { store, outbox } = this.core;
+    batch(() => {
+      store.dialogs.value = new Map();
+      for (const log of store.logs.values()) log.value = empty;
+      outbox.items.value = [];
+    });
+  }
+
+  readonly #report = (cause: unknown) => {
+    const error = cause instanceof KithError ? cause : new KithError('internal', String(cause), { cause });
+    if (this.#stopping && error.code === 'offline') return; // Work that the shutdown interrupted.
+    (this.options.onError ?? console.error)(error);
+  };
+}

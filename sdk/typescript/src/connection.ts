@@ -1,0 +1,255 @@
+// WebSocket transport: typed API calls and server-pushed events over one Centrifuge connection.
+
+import { batch, signal } from '@preact/signals-core';
+import { Centrifuge, type ClientEvents } from 'centrifuge';
+import type { Context } from './context.ts';
+import type { Problem } from './errors.ts';
+import type { Method, Reply, Request } from './methods.ts';
+import type { Event, PersonItem } from './types.ts';
+
+/** Listener receives server-pushed events and connection changes. */
+export interface Listener {
+  /** `event` receives durable log events in order. `signal` receives ephemeral events. */
+  event(channel: string, event: Event): void;
+  signal(event: Event): void;
+  /** Called after each connect or reconnect. Signals sent while disconnected are lost. */
+  connected(): void;
+  /** Called when the client may have missed updates and must sync. */
+  needsSync(): void;
+}
+
+/**
+ * Call timeouts in ms. The reply timeout is long because sync pages are slow on a poor network, and
+ * retrying would only add traffic.
+ */
+const timeouts = { connection: 5000, reply: 30_000 };
+
+/** How long to stay subscribed after a chat is closed, in ms. Users often reopen it. */
+const unsubscribeDelay = 30_000;
+
+/**
+ * Disconnect code for a client that authenticated too slowly. Centrifuge treats it as terminal, but a busy
+ * device or a poor network can cause it, so we reconnect.
+ */
+const codeAuthTimeout = 3502;
+
+/** codeSignedOut is the disconnect code for a device that was signed out remotely. */
+export const codeSignedOut = 4502;
+
+/** codeExpired is the error code for an expired token. */
+export const codeExpired = 109;
+
+const offline: Problem = { code: 'offline', detail: 'no connection to the server' };
+
+function parseProblem(message: string): Problem {
+  try {
+    return JSON.parse(message);
+  } catch {
+    return { code: 'unknown', detail: message };
+  }
+}
+
+export type Connection = ReturnType<typeof createConnection>;
+
+export function createConnection(ctx: Context) {
+  const { timers, throttle } = ctx;
+
+  /** connected is true while the WebSocket is connected. */
+  const connected = signal(false);
+
+  /** closeCode is the code of a terminal disconnect, or 0 if there has been none. */
+  const closeCode = signal(0);
+
+  let client: Centrifuge | undefined;
+
+  /** socket returns the Centrifuge client, for features that manage their own subscriptions. */
+  const socket = () => client;
+
+  /** connect opens the WebSocket and reconnects automatically until a terminal disconnect. */
+  function connect(token: string, listener: Listener) {
+    client?.disconnect();
+    client = new Centrifuge(`${ctx.url.replace('http', 'ws')}/connection/websocket`, {
+      token,
+      getToken: ctx.getToken,
+      websocket: ctx.websocket ?? null,
+      getData: async () => ctx.device(),
+      timeout: timeouts.reply,
+      minReconnectDelay: ctx.backoff?.min ?? 300,
+      maxReconnectDelay: ctx.backoff?.max ?? 10_000,
+    });
+    let joining = false; // True while a new connection reports its initial subscriptions.
+    const events: Partial<ClientEvents> = {
+      connected: () => {
+        joining = true;
+        timers.after(0, () => {
+          joining = false;
+        });
+        batch(() => {
+          connected.value = true;
+          listener.connected();
+        });
+        listener.needsSync(); // Sync even after a full recovery, because read markers are not in any log.
+      },
+      // Later subscription changes mean that a conversation was added or crossed the large-conversation
+      // threshold, so they trigger a sync.
+      subscribed: (s) => {
+        if (s.wasRecovering ? !s.recovered : !joining) listener.needsSync();
+      },
+      unsubscribed: () => listener.needsSync(),
+      publication: (p) => queueEvent(() => listener.event(p.channel, p.data)),
+      message: (m) => queueEvent(() => listener.signal(m.data)),
+      connecting: () => {
+        connected.value = false;
+      },
+      disconnected: (d) => {
+        deliver();
+        connected.value = false;
+        if (d.code === codeAuthTimeout) client?.connect();
+        else closeCode.value ||= d.code;
+      },
+    };
+    for (const [name, handler] of Object.entries(events)) client.on(name as keyof ClientEvents, handler as () => void);
+    closeCode.value = 0;
+    client.connect();
+  }
+
+  // Events are rendered in batches, because rendering thousands individually freezes the page for minutes.
+  // The batching delay, in ms, follows the duration of the last render.
+  const batchDelay = { min: 10, max: 500, current: 10 };
+  const queued: (() => void)[] = [];
+
+  /** The first event after a reply skips batching, because it usually reflects the user's own action. */
+  let replied = false;
+
+  function queueEvent(handle: () => void) {
+    queued.push(handle);
+    if (replied) deliver();
+    else if (queued.length === 1) timers.after(batchDelay.current, deliver);
+    replied = false;
+  }
+
+  /**
+   * deliver flushes the batched events. It also runs before each reply, so that replies never overtake
+   * events.
+   */
+  function deliver() {
+    if (!queued.length) return;
+    const start = performance.now();
+    batch(() => {
+      for (const handle of queued.splice(0)) {
+        try {
+          handle();
+        } catch (error) {
+          ctx.onError(error);
+        } // One failing handler must not drop the rest of the batch.
+      }
+    });
+    // UI frameworks queue their render as a microtask, so this callback runs after it.
+    queueMicrotask(() => {
+      batchDelay.current = Math.min(batchDelay.max, batchDelay.min + performance.now() - start);
+    });
+  }
+
+  /** disconnect closes the connection without reconnecting. */
+  function disconnect() {
+    client?.disconnect();
+    client = undefined;
+  }
+
+  /** call invokes an API method, normally over the WebSocket. It throws a KithError on failure. */
+  const call = <M extends Method>(method: M, request: Request<M>): Promise<Reply<M>> =>
+    (ctx.hooks.route?.(method, request) as Promise<Reply<M>> | undefined) ?? callServer(method, request);
+
+  /** callServer is like call, but bypasses the route hook. Only encryption may use it. */
+  async function callServer<M extends Method>(method: M, request: Request<M>): Promise<Reply<M>> {
+    const overHttp = ctx.callHttp?.(method, request);
+    if (overHttp) return overHttp as Promise<Reply<M>>;
+    if (!client) throw await ctx.toError(offline);
+    try {
+      if (!connected.value) await client.ready(timeouts.connection);
+      if (!('request_id' in request)) throttle.countRequest();
+      return (await inOrder(method + JSON.stringify(request), client.rpc(method, request))).data as Reply<M>;
+    } catch (e) {
+      const { code = 0, message = '' } = e as { code?: number; message?: string };
+      if (code < 100) throw await ctx.toError(offline); // Centrifuge uses codes below 100 when it gets no response.
+      const problem = parseProblem(message);
+      if (problem.code === 'exhausted') throttle.backOff();
+      throw await ctx.toError(problem);
+    } finally {
+      deliver();
+      replied = true;
+    }
+  }
+
+  /** The latest in-flight call, keyed by method and request body. */
+  const inFlight = new Map<string, Promise<unknown>>();
+
+  /**
+   * inOrder delays a reply until earlier identical calls have settled. The server runs queries concurrently,
+   * so a stale reply could otherwise arrive last and overwrite newer data.
+   */
+  function inOrder<T>(key: string, reply: Promise<T>): Promise<T> {
+    const earlier = inFlight.get(key);
+    const next = earlier ? Promise.allSettled([earlier, reply]).then(() => reply) : reply;
+    const end = () => {
+      if (inFlight.get(key) === next) inFlight.delete(key);
+    };
+    inFlight.set(key, next);
+    next.then(end, end);
+    return next;
+  }
+
+  const watchers = new Map<string, number>();
+
+  /** watch subscribes to a large conversation's events and returns a function that unsubscribes. */
+  function watch(conversation: number, listener: Listener, onMissedEvents: () => void): () => void {
+    const channel = `c:${conversation}`;
+    let subscription = client?.getSubscription(channel);
+    if (client && !subscription) {
+      subscription = client.newSubscription(channel);
+      subscription.on('publication', (p) => queueEvent(() => listener.event(channel, p.data)));
+      subscription.on('subscribed', (s) => {
+        if (!s.recovered) onMissedEvents();
+      });
+      subscription.on('unsubscribed', (u) => {
+        if (u.code) listener.signal({ type: 'AccessChanged', channel, body: {} } as Event);
+      }); // Code 0 means that this client unsubscribed.
+    }
+    if (subscription?.state === 'unsubscribed') subscription.subscribe();
+    watchers.set(channel, (watchers.get(channel) ?? 0) + 1);
+    const leave = () => {
+      const left = watchers.get(channel)! - 1;
+      if (left) watchers.set(channel, left);
+      else watchers.delete(channel);
+      if (!left && subscription) client?.removeSubscription(subscription);
+    };
+    return () => timers.after(unsubscribeDelay, leave);
+  }
+
+  /**
+   * watchPerson calls `onCard` with a user's card and with each update, or `onRejected` if the server rejects or
+   * ends the subscription. It returns a function that unsubscribes.
+   */
+  function watchPerson(
+    id: string,
+    conversation: number | undefined,
+    onCard: (card: PersonItem) => void,
+    onRejected: () => void,
+  ): () => void {
+    const owner = client;
+    if (!owner) return onRejected;
+    const subscription = owner.newSubscription(
+      `p:${id}`,
+      conversation && conversation > 0 ? { data: { conversation_id: conversation } } : {}, // Secret chats have negative IDs.
+    );
+    subscription.on('subscribed', (s) => onCard(s.data));
+    subscription.on('publication', (p) => onCard(p.data));
+    subscription.on('unsubscribed', (u) => {
+      if (u.code) onRejected();
+    }); // Code 0 means that this client unsubscribed.
+    subscription.subscribe();
+    return () => owner.removeSubscription(subscription);
+  }
+
+  return { connected, closeCode, socket, connect, disconnect, call, callServer, watch, watchPerson };
+}

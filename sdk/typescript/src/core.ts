@@ -1,0 +1,38 @@
+// The low-level API: connection, state, sync and outbox, without a storage layout or sign-in. Most apps should use
+// KithClient, which builds on it. Kith's web client uses it directly, because its tabs share one database.
+
+import { createConnection } from './connection.ts';
+import type { Context, CoreOptions } from './context.ts';
+import { createOutboxQueue } from './outbox-queue.ts';
+import { createPeople } from './people.ts';
+import { createStore } from './store.ts';
+import { createSync } from './sync.ts';
+import { createThrottle } from './throttle.ts';
+import { createTimers } from './timers.ts';
+
+export { codeExpired, codeSignedOut } from './connection.ts';
+export type { CoreOptions } from './context.ts';
+export * from './outbox-item.ts';
+export type { OutboxPolicy } from './outbox-queue.ts';
+export type { Person } from './people.ts';
+export { createReadMarkers } from './read-markers.ts';
+export type { DetachedLog, LocalDialog } from './store.ts';
+export { pageSize, type SyncEvent } from './sync.ts';
+export { trackTyping } from './typing.ts';
+
+export type Core = ReturnType<typeof createCore>;
+
+/**
+ * createCore returns an idle core. To start it, set `store.me`, and call `sync.load` and `sync.connect`. Call
+ * `outbox.resume` after each Connected event. To stop it, call `timers.close` and `connection.disconnect`.
+ */
+export function createCore(options: CoreOptions) {
+  const timers = createTimers();
+  const ctx: Context = { ...options, timers, throttle: createThrottle(timers), hooks: {} };
+  const connection = createConnection(ctx);
+  const store = createStore(ctx);
+  const people = createPeople(timers, connection.call);
+  const outbox = createOutboxQueue(ctx, connection);
+  const sync = createSync(ctx, connection, store, people, outbox);
+  return { ...ctx, connection, store, people, outbox, sync };
+}

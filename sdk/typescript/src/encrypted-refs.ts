@@ -1,0 +1,9 @@
+/** encryptedPrefix starts the ref of an encrypted file. The file's ID follows. */
+export const encryptedPrefix = 'kith-encrypted-';
+export const isEncryptedFile = (ref = '') => ref.startsWith(encryptedPrefix);
+
+/** The size limit for encrypted files, which the browser must hold in memory to check and decrypt them. */
+export const maxEncryptedBytes = 100 * 2 ** 20;
+
+/** Padding and encryption add at most 5% to a large file. */
+export const maxCiphertextBytes = maxEncryptedBytes * 1.05;

@@ -1,0 +1,195 @@
+// End-to-end encryption as a plugin for KithClient. See ENCRYPTION.md.
+
+import type { ReadonlySignal } from '@preact/signals-core';
+import type { KithClient, Plugin, PluginHandle } from './client.ts';
+import { fileEncryption } from './encryption/attachments.ts';
+import { connectEngine } from './encryption/client.ts';
+import type { ChatState, DeviceState, EngineApi, Trust } from './encryption/engine/api.ts';
+import { confirmationCode } from './encryption/link.ts';
+import { createRoute } from './encryption/routing.ts';
+import {
+  createState,
+  engineProxy,
+  eraseStores,
+  isEncryptionSupported,
+  type Invoke,
+  type State,
+} from './encryption/state.ts';
+import { backupItem, keySavedItem, openVault } from './encryption/vault.ts';
+import { KithError } from './errors.ts';
+import type { Call } from './methods.ts';
+import { randomId } from './token.ts';
+
+export type {
+  ChatState,
+  DeviceState,
+  Evidence,
+  LocalMessage,
+  Safety,
+  SearchHit,
+  SearchQuery,
+  SendBlock,
+  Trust,
+} from './encryption/engine/api.ts';
+export { isEncryptionSupported };
+
+/** EncryptionOptions configure the plugin. Most apps need none. */
+export interface EncryptionOptions {
+  /** Prefixes the names of the key databases. The default is "kith". Use one name per server, and never change it. */
+  name?: string;
+  /** Starts a worker that runs `@kith/sdk/encryption/worker`. Set it if your bundler does not handle workers. */
+  worker?(): Worker;
+}
+
+/** Encryption is a plugin for one client at a time. Its methods reject with a KithError. */
+export interface Encryption
+  extends Plugin,
+    Pick<
+      EngineApi,
+      | 'recoveryKey'
+      | 'unlock'
+      | 'resetIdentity'
+      | 'safety'
+      | 'setVerified'
+      | 'acceptIdentity'
+      | 'startSecretChat'
+      | 'closeSecretChat'
+      | 'setTimer'
+      | 'search'
+      | 'evidence'
+    > {
+  /** A user's first device becomes `ready` by itself. Later ones are `locked` until they are linked. */
+  readonly status: ReadonlySignal<DeviceState>;
+  /** The encrypted and secret chats by ID. `block` says why a chat's messages stay pending. */
+  readonly chats: ReadonlySignal<ReadonlyMap<number, ChatState>>;
+  /** The status of other users' identities, by user ID. */
+  readonly trust: ReadonlySignal<ReadonlyMap<string, Trust>>;
+  /** markRecoveryKeySaved keeps the identity even if the user signs out of all devices. */
+  markRecoveryKeySaved(): Promise<void>;
+  /** requestLink runs on a locked device. Show `link` as a QR code, and the 6 digits of `code` beside it. */
+  requestLink(): Promise<{ link: string; code: string }>;
+  /** approveLink unlocks the device that shows `link`. The user must type `code`. It fails with `invalid_link`. */
+  approveLink(link: string, code: string): Promise<void>;
+  /** uncover opens a timed photo or video in a secret chat, which starts its timer. */
+  uncover(chatId: number, seq: number): Promise<void>;
+  /** backUp merges this device's history into the backup. The server keeps it for `days`: 90 by default, or 0 for no limit. */
+  backUp(options?: { days?: number }): Promise<void>;
+  /** restoreBackup adds the backup's messages, and returns how many were new. It fails with `not_found` if there is none. */
+  restoreBackup(): Promise<number>;
+  /** deleteBackup deletes the backup from the server. */
+  deleteBackup(): Promise<void>;
+}
+
+const startWorker = () => new Worker(new URL('./encryption/worker.ts', import.meta.url), { type: 'module' });
+
+/** createEncryption returns the plugin. It throws `encryption_unavailable` unless `isEncryptionSupported()`. */
+export function createEncryption(options: EncryptionOptions = {}): Encryption {
+  if (!isEncryptionSupported())
+    throw new KithError('invalid', 'encryption needs a browser, on HTTPS or localhost', {
+      reason: 'encryption_unavailable',
+    });
+  const state = createState();
+  let attached: { kith: KithClient; invoke: Invoke } | undefined;
+  function current() {
+    if (!attached) throw new KithError('offline', 'the plugin has no open client');
+    return attached;
+  }
+  const plugin: Plugin = (kith) => {
+    if (attached) throw new KithError('invalid', 'another client uses this plugin');
+    const { invoke, ...handle } = attach(kith, state, options, () => (attached = undefined));
+    attached = { kith, invoke };
+    return handle;
+  };
+  const engine = engineProxy(async (method, args) => current().invoke(method, args));
+  const signals = { status: state.deviceState, chats: state.chatStates, trust: state.trust };
+  return Object.assign(
+    plugin,
+    signals,
+    engineMethods(engine),
+    vaultMethods(engine, () => current().kith),
+  );
+}
+
+function attach(
+  kith: KithClient,
+  state: State,
+  options: EncryptionOptions,
+  onClose: () => void,
+): PluginHandle & { invoke: Invoke } {
+  const { core } = kith;
+  const prefix = [options.name ?? 'kith', kith.tenant, kith.userId, 'encryption', ''].map(encodeURIComponent).join('/');
+  const name = prefix + encodeURIComponent(kith.deviceId);
+  const closed = new AbortController();
+  core.hooks.onEncryptedEvent = core.hooks.onMissedEvents = undefined; // Only the tab with the worker sets them.
+  const invoke = connectEngine(core, state, {
+    name,
+    worker: options.worker ?? startWorker,
+    httpCall: (method, request) => kith.callServer(method, request),
+    signal: closed.signal,
+    toError: ({ code, reason, message }) =>
+      new KithError(code, message || (reason || code).replaceAll('_', ' '), { reason }),
+    onCrash: (cause) =>
+      core.onError(
+        new KithError('internal', `the encryption worker failed: ${cause}`, { reason: 'encryption_crashed' }),
+      ),
+  });
+  core.hooks.routeEncrypted = createRoute(core, invoke);
+  core.hooks.fileEncryption = fileEncryption(kith, engineProxy(invoke));
+  function close() {
+    if (closed.signal.aborted) return;
+    closed.abort();
+    onClose();
+    state.deviceState.value = 'starting';
+    state.chatStates.value = new Map();
+    state.trust.value = new Map();
+  }
+  kith.status.subscribe((status) => status === 'signed_out' && close());
+  return { invoke, close, erase: () => eraseStores(prefix, name) };
+}
+
+const engineMethods = (engine: EngineApi) => ({
+  recoveryKey: engine.recoveryKey,
+  unlock: engine.unlock,
+  resetIdentity: engine.resetIdentity,
+  safety: engine.safety,
+  setVerified: engine.setVerified,
+  acceptIdentity: engine.acceptIdentity,
+  startSecretChat: engine.startSecretChat,
+  closeSecretChat: engine.closeSecretChat,
+  setTimer: engine.setTimer,
+  uncover: engine.open,
+  search: engine.search,
+  evidence: engine.evidence,
+  async requestLink() {
+    const link = await engine.requestLink();
+    return { link, code: await confirmationCode(link) };
+  },
+  async approveLink(link: string, code: string) {
+    if (code !== (await confirmationCode(link)))
+      throw new KithError('invalid', 'the code does not match the link', { reason: 'invalid_link' });
+    await engine.approveLink(link);
+  },
+});
+
+function vaultMethods(engine: EngineApi, client: () => KithClient) {
+  const call: Call = async (method, request) => client().call(method, request);
+  const vault = openVault(call, engine, (ref) => client().download({ ref }));
+  const versionOf = async (name: string) =>
+    (await call('Vault.List', {})).items?.find((item) => item.name === name)?.version;
+  return {
+    async markRecoveryKeySaved() {
+      const data = await vault.sealItem(keySavedItem, {});
+      if (!(await versionOf(keySavedItem)))
+        await call('Vault.Put', { request_id: randomId(), name: keySavedItem, data });
+    },
+    async backUp({ days = 90 } = {}) {
+      const { file, request } = await vault.prepareBackup({ days }, await versionOf(backupItem));
+      const ref = await client().upload(file, { original: true });
+      await call('Vault.Put', { request_id: randomId(), ...request, ref });
+    },
+    restoreBackup: async () => (await vault.mergeBackup()).added,
+    async deleteBackup() {
+      await call('Vault.Delete', { request_id: randomId(), name: backupItem });
+    },
+  };
+}

@@ -1,0 +1,164 @@
+// The interface of the encryption engine. See docs/encryption-protocol.md for the protocol.
+
+import type { Content, DialogItem, Draft, Event, MessageSent } from '../../types.ts';
+import type { OlmContent } from './payload.ts';
+
+/**
+ * DeviceState says whether this device can use encryption. `unavailable` means that the tenant or the browser
+ * does not support it. `locked` means that the device needs the recovery key, or a link from another device.
+ */
+export type DeviceState = 'unavailable' | 'starting' | 'ready' | 'locked';
+
+/** SendBlock is the reason that a chat cannot send. Messages wait in the outbox, except after `closed`. */
+export type SendBlock =
+  | { reason: 'no_device' | 'identity_changed' | 'mailbox_full'; users: string[] }
+  | { reason: 'pending' | 'closed' }; // Secret chats only.
+
+/** ChatState describes an encrypted conversation, or a secret chat if its ID is negative. */
+export interface ChatState {
+  id: number;
+  peer?: string;
+  block?: SendBlock;
+  /** The timer of a secret chat in seconds, or 0 if it is off. */
+  timer?: number;
+  /** The latest message that is not an edit or a reaction. */
+  last?: Event;
+  /** A secret chat's entry in the chat list. */
+  dialog?: DialogItem;
+  draft?: Draft;
+}
+
+/** Update reports what has changed since the previous one. */
+export interface Update {
+  device: DeviceState;
+  encryptDirects: boolean;
+  /** A chat without a state has been removed. */
+  chats: (readonly [id: number, state: ChatState | undefined])[];
+  trust: [user: string, trust: Trust][];
+  /** Decrypted events, in the form that the server uses for unencrypted conversations. */
+  events: [chat: number, event: Event][];
+  /** The chats whose history must be read again. */
+  reloaded: number[];
+  /** The device has connected, so sends that were blocked should be retried. */
+  resumed: boolean;
+}
+
+/** Trust is the status of another user's identity. A `changed` identity blocks sending until it is accepted. */
+export type Trust = 'unverified' | 'verified' | 'changed';
+
+export interface Safety {
+  /** The safety number: 60 digits, identical on both users' devices. */
+  number: string;
+  trust: Trust;
+}
+
+/** MessageStatus explains why a message with `content.encrypted` cannot be shown. */
+export type MessageStatus = 'waiting' | 'before_link' | 'invalid';
+
+/** LocalMessage is the body of a decrypted message. */
+export type LocalMessage = MessageSent & {
+  /** Set if the message could not be decrypted. Its content is then `{encrypted: {}}`. */
+  status?: MessageStatus;
+  /** A secret chat message's timer. */
+  ttl_seconds?: number;
+  /** When the timer ends, in Unix ms by the device's clock. Absent until the timer starts. */
+  expires_at?: number;
+  /** Whether a received photo or video stays covered until `open` is called. */
+  covered?: boolean;
+};
+
+/** FileKey is a file's entry in a payload's `files`. */
+export interface FileKey {
+  key: string;
+  sha256: string; // Base64.
+  bytes: number;
+  delete_token?: string;
+}
+
+/** Evidence is what Encryption.Verify needs. A secret chat message has no `key`, so it cannot be proven. */
+export interface Evidence {
+  /** The seq to verify. For an edited message, it is the seq of the last edit. */
+  seq: number;
+  payload: string;
+  key?: string; // Base64.
+  content?: Content;
+}
+
+/** Device identifies another device by its address and its Olm key. */
+export interface Device {
+  user: string;
+  address: string;
+  olmKey: string;
+}
+
+/** CallMessage is a message between two devices in a call. */
+export type CallMessage = OlmContent<'kith.call'>;
+
+export interface SearchHit {
+  conversation_id: number;
+  message: Event;
+}
+
+export interface SearchQuery {
+  text: string;
+  conversation_id?: number;
+  by?: string;
+  limit?: number; // The default is 50.
+}
+
+/**
+ * EngineApi lists the engine's methods. Failures have a `reason`: a server's reason, or `wrong_recovery_key`,
+ * `device_locked`, `invalid_link`, `invalid_backup`, `decryption_failed` or `peer_has_no_device`.
+ */
+export interface EngineApi {
+  /** Links this device to the user's identity. It fails with `wrong_recovery_key`. */
+  unlock(recoveryKey: string): Promise<void>;
+  /** Replaces the user's identity and recovery key. Other devices become locked, and the vault is emptied. */
+  resetIdentity(): Promise<void>;
+  recoveryKey(): Promise<string>;
+  /** Returns a temporary recipient to show in a QR code. The device unlocks once another device approves it. */
+  requestLink(): Promise<string>;
+  /** Gives the recovery key to the device that shows `recipient`. It fails with `invalid_link`. */
+  approveLink(recipient: string): Promise<void>;
+
+  /** Fetches a user's identity. It returns undefined if they have none. */
+  safety(user: string): Promise<Safety | undefined>;
+  /** Marks an identity as verified or not. It has no effect if `number` is no longer the safety number. */
+  setVerified(user: string, number: string, verified: boolean): Promise<void>;
+  /** Accepts a user's changed identity, which resumes sending. */
+  acceptIdentity(user: string): Promise<void>;
+
+  /** Invites a user to a new secret chat, and returns its negative ID. It fails with `peer_has_no_device`. */
+  startSecretChat(user: string): Promise<number>;
+  /** Ends a secret chat, deletes its messages on both devices, and removes it from this device's chat list. */
+  closeSecretChat(chat: number): Promise<void>;
+  setTimer(chat: number, seconds: number): Promise<void>;
+  /** Uncovers a photo or video, which starts its timer. */
+  open(chat: number, seq: number): Promise<void>;
+
+  /** Returns this device's address. It fails with `device_locked`. */
+  address(): Promise<string>;
+  /** Fetches a call participant's cross-signed device. It fails with `identity_changed` or `peer_has_no_device`. */
+  callDevice(conversation: number, user: string, address: string): Promise<Device>;
+  /** Returns an envelope for a device from `callDevice`. */
+  encryptForCall(to: Device, message: CallMessage): Promise<string>;
+  /** Opens an envelope. It fails with `decryption_failed` unless that device sent it. */
+  decryptFromCall(from: Device, envelope: string): Promise<CallMessage>;
+
+  /** Stores the key of an uploaded file. Call it before sending a message with `ref`. */
+  registerFile(ref: string, key: FileKey): Promise<void>;
+  fileKey(ref: string): Promise<FileKey | undefined>;
+
+  /** Returns the newest local messages that contain all words of the query. */
+  search(query: SearchQuery): Promise<SearchHit[]>;
+  evidence(chat: number, seq: number): Promise<Evidence | undefined>;
+
+  /** Encrypts data to the recovery key. */
+  seal(data: Uint8Array): Promise<Uint8Array>;
+  /** Decrypts the result of `seal`. It fails with `decryption_failed`. */
+  unseal(data: Uint8Array): Promise<Uint8Array>;
+  /** Returns the history, already sealed. It omits secret chats, timed messages and ratchet state. */
+  exportHistory(): Promise<{ data: Uint8Array; messages: number }>;
+  /** Adds the messages from `exportHistory` that this device lacks, and returns their number. */
+  importHistory(data: Uint8Array): Promise<number>;
+}

@@ -1,0 +1,335 @@
+// The encryption engine. It depends only on IndexedDB, Web Crypto and the transport that it is given. At most
+// one engine may use a store at a time.
+
+import type { Event, MessagesHidden } from '../../types.ts';
+import { approveLink, checkAccount, holdsIdentity, link, recoveryKeyOf, requestLink, setIdentity } from './account.ts';
+import type { CallMessage, Device, EngineApi, FileKey, Safety, SearchQuery, Trust, Update } from './api.ts';
+import { exportHistory, importHistory, sealData, unsealData } from './backup.ts';
+import { callDevice, decryptFromCall, encryptForCall } from './calls.ts';
+import { Context, isSecretChat, noChanges, type Chat, type Method, type Peer, type Transport } from './context.ts';
+import { safetyNumber } from './crypto.ts';
+import { EngineError, ignoreRefusal, FatalError } from './errors.ts';
+import { expire, fileKey, registerFile, scheduleFileDeletion } from './history.ts';
+import { day, Jobs } from './jobs.ts';
+import { readMailbox, scheduleMailbox } from './mailbox.ts';
+import { answer, readyOlm } from './methods.ts';
+import { publicKeyOf } from './payload.ts';
+import { chatState, evidence, search } from './queries.ts';
+import { hide, receiveEvent, scheduleRepair, scheduleSync } from './receive.ts';
+import { repair } from './repair.ts';
+import { closeChat, setTimer, startChat, uncover } from './secret.ts';
+import { scheduleDelivery } from './secret-queue.ts';
+import { refreshMembers } from './send.ts';
+import { Store } from './store.ts';
+
+export interface EngineOptions {
+  user: string;
+  /** The name of the database. The library's databases start with it. */
+  name: string;
+  transport: Transport;
+  /** Receives each change after it has been stored. */
+  update(update: Update): void;
+  /** Called if the engine cannot continue. Start a new one. */
+  crashed(error: unknown): void;
+}
+
+const trustOf = ({ changed, verified }: Peer): Trust => (changed ? 'changed' : verified ? 'verified' : 'unverified');
+
+export class Engine implements EngineApi {
+  readonly #ctx: Context;
+  readonly #options: EngineOptions;
+  #updates = 0;
+
+  private constructor(store: Store, options: EngineOptions) {
+    this.#options = options;
+    const commit = () => this.#commit();
+    const ctx = new Context({
+      me: options.user,
+      store,
+      jobs: new Jobs(commit, (error) => {
+        if (error instanceof FatalError || error instanceof WebAssembly.RuntimeError) options.crashed(error);
+        else if (!(error instanceof EngineError)) console.error('encryption:', error);
+      }),
+      call: (method, request) => commit().then(() => options.transport(method, request)),
+      tasks: {
+        account: () => this.#checkAccount(),
+        mailbox: () => readMailbox(ctx, readyOlm(ctx)),
+        repair: (chat) => repair(ctx, readyOlm(ctx), chat),
+      },
+    });
+    this.#ctx = ctx;
+  }
+
+  /** open loads the stored state. It needs no connection; call `connected` once there is one. */
+  static async open(options: EngineOptions): Promise<Engine> {
+    const store = await Store.open(options.name, () => options.crashed(new FatalError('the database was deleted')));
+    const engine = new Engine(store, options);
+    const ctx = engine.#ctx;
+    ctx.account = await store.get('account');
+    if (ctx.account) ctx.device = 'ready';
+    for await (const [, chat] of store.scan<Chat>('chat')) ctx.chats.set(chat.id, chat);
+    for await (const [, peer] of store.scan<Peer>('peer')) ctx.peers.set(peer.user, peer);
+    await ctx.jobs.run(() => expire(ctx));
+    return engine;
+  }
+
+  async #commit() {
+    const ctx = this.#ctx;
+    await ctx.store.commit();
+    const { changes } = ctx;
+    if (!changes.device && !changes.resumed && !changes.chats.size && !changes.peers.size) return;
+    ctx.changes = noChanges();
+    const update = await this.#describe(changes);
+    this.#updates++;
+    this.#options.update(update);
+  }
+
+  async #describe({ chats, peers, events, reloaded, resumed }: Context['changes']): Promise<Update> {
+    const ctx = this.#ctx;
+    const stateOf = (chat?: Chat) => chat && chatState(ctx, chat);
+    return {
+      device: ctx.device,
+      encryptDirects: ctx.encryptDirects,
+      chats: await Promise.all([...chats].map(async (id) => [id, await stateOf(ctx.chats.get(id))] as const)),
+      trust: [...peers].map((user) => [user, trustOf(ctx.peers.get(user)!)]),
+      events,
+      resumed,
+      reloaded: [...reloaded],
+    };
+  }
+
+  /** snapshot returns the whole state. It does not wait for jobs, so it starts again if one overtakes it. */
+  async snapshot(): Promise<Update> {
+    const { chats, peers } = this.#ctx;
+    const ids = new Set(chats.keys());
+    const before = this.#updates;
+    const all = await this.#describe({ ...noChanges(), chats: ids, peers: new Set(peers.keys()), reloaded: ids });
+    return before === this.#updates ? all : this.snapshot();
+  }
+
+  async #checkAccount() {
+    const ctx = this.#ctx;
+    await checkAccount(ctx);
+    ctx.changes.resumed = true;
+    ctx.jobs.schedule('account', ctx.tasks.account, day); // Keeps the address from expiring.
+    scheduleMailbox(ctx);
+    scheduleSync(ctx);
+    scheduleFileDeletion(ctx);
+    for (const chat of ctx.chats.values()) this.#resume(chat);
+  }
+
+  #resume(chat: Chat) {
+    if (isSecretChat(chat)) scheduleDelivery(this.#ctx, chat);
+    else scheduleRepair(this.#ctx, chat);
+    if (this.#ctx.blocks.has(chat.id)) this.#rosterChanged(chat);
+  }
+
+  /** connected must be called after each connect, because signals sent while disconnected are lost. */
+  connected() {
+    this.#ctx.jobs.schedule('account', this.#ctx.tasks.account);
+    this.#ctx.jobs.retryNow();
+  }
+
+  /** behind must be called when the connection may have missed events. */
+  behind() {
+    scheduleSync(this.#ctx);
+  }
+
+  /** hear takes an event from the server. `conversation` is set for the events of an encrypted conversation. */
+  hear(event: Event, conversation?: number) {
+    const ctx = this.#ctx;
+    const chat = ctx.chats.get(conversation ?? 0);
+    if (event.type === 'MailboxChanged') {
+      if (event.body.address === ctx.account?.address) scheduleMailbox(ctx);
+    } else if (event.type === 'KeysChanged' || (event.type === 'VaultChanged' && ctx.device === 'locked')) {
+      ctx.jobs.schedule('identity', () => this.#checkIdentity());
+    } else if (event.type === 'RosterChanged') {
+      if (chat) this.#rosterChanged(chat);
+      ctx.jobs.retryNow();
+    } else if (event.type === 'MessagesHidden') {
+      this.hide(event.body).catch(() => scheduleSync(ctx));
+    } else if (chat && event.seq) {
+      const stored = event as Event & { seq: number };
+      this.#run(() => receiveEvent(ctx, readyOlm(ctx), chat, stored)).catch(() => scheduleSync(ctx));
+    } else if (event.type === 'DialogJoined' || event.type === 'DialogLeft' || (conversation && event.seq)) {
+      scheduleSync(ctx);
+    }
+  }
+
+  /** hide deletes messages from this device. Unlike the server, it also knows those whose record has expired. */
+  async hide({ conversation_id = 0, seqs, through }: MessagesHidden) {
+    const chat = this.#ctx.chats.get(conversation_id);
+    if (chat) await this.#run((ctx) => hide(ctx, chat, seqs, through));
+  }
+
+  /** checkIdentity does not publish, so that two browsers with one device ID do not keep replacing each other. */
+  async #checkIdentity() {
+    const ctx = this.#ctx;
+    if (ctx.device !== 'ready' || !holdsIdentity(ctx, await ctx.call('Keys.Status', {}))) await this.#checkAccount();
+  }
+
+  /** rosterChanged fetches keys early in direct conversations, to show a changed identity before the user types. */
+  #rosterChanged(chat: Chat) {
+    const ctx = this.#ctx;
+    ctx.rosters.delete(chat.id);
+    if (!chat.secret && (chat.peer || ctx.blockOf(chat)))
+      ctx.schedule(`members ${chat.id}`, (olm) => refreshMembers(ctx, olm, chat).catch(ignoreRefusal));
+  }
+
+  /** call answers an API method for an encrypted conversation or a secret chat. */
+  call(method: Method, request: { conversation_id: number }) {
+    return answer(this.#ctx, method, request);
+  }
+
+  #run<T>(work: (ctx: Context) => T | Promise<T>): Promise<T> {
+    return this.#ctx.jobs.run(async () => work(this.#ctx));
+  }
+
+  /** online is like run, for work that needs the library. It waits for a device that is still starting. */
+  #online<T>(work: (ctx: Context) => Promise<T>): Promise<T> {
+    return this.#run(async (ctx) => {
+      if (!ctx.olm) await this.#checkAccount();
+      return work(ctx);
+    });
+  }
+
+  unlock(recoveryKey: string) {
+    return this.#run(async (ctx) => {
+      if (ctx.device === 'ready') return;
+      if (!(await link(ctx, await ctx.call('Keys.Status', {}), recoveryKey)))
+        throw new EngineError('invalid', 'wrong_recovery_key');
+      ctx.jobs.schedule('account', ctx.tasks.account); // Retries if the next line fails.
+      await this.#checkAccount();
+    });
+  }
+
+  resetIdentity() {
+    return this.#run(async (ctx) => {
+      ctx.jobs.schedule('account', ctx.tasks.account); // Finishes the reset if the reply is lost.
+      await setIdentity(ctx, true);
+      await this.#checkAccount();
+    });
+  }
+
+  async recoveryKey() {
+    return recoveryKeyOf(this.#ctx);
+  }
+
+  requestLink() {
+    return this.#run(requestLink);
+  }
+
+  approveLink(recipient: string) {
+    return this.#run((ctx) => approveLink(ctx, recipient));
+  }
+
+  async #safety(user: string): Promise<Safety | undefined> {
+    const { me, account, peers } = this.#ctx;
+    const peer = peers.get(user);
+    if (!peer || !account) return undefined;
+    const number = await safetyNumber([me, publicKeyOf(account.identity.master_key)!], [user, peer.masterKey]);
+    return { number, trust: trustOf(peer) };
+  }
+
+  safety(user: string) {
+    return this.#run(async (ctx) => {
+      try {
+        if (!ctx.olm) await this.#checkAccount();
+        await readyOlm(ctx).fetchKeys([user]);
+      } catch (error) {
+        if (!ctx.peers.has(user)) throw error; // The pinned identity can be compared offline.
+      }
+      return this.#safety(user);
+    });
+  }
+
+  setVerified(user: string, number: string, verified: boolean) {
+    return this.#run(async (ctx) => {
+      if ((await this.#safety(user))?.number !== number) return;
+      if (verified) this.#accept(user);
+      ctx.savePeer({ ...ctx.peers.get(user)!, verified });
+    });
+  }
+
+  acceptIdentity(user: string) {
+    return this.#run(() => this.#accept(user));
+  }
+
+  #accept(user: string) {
+    const peer = this.#ctx.peers.get(user);
+    if (!peer?.changed) return;
+    this.#ctx.savePeer({ ...peer, changed: false });
+    for (const chat of this.#ctx.chats.values()) this.#resume(chat);
+  }
+
+  #secret(id: number) {
+    const chat = this.#ctx.chats.get(id);
+    if (!chat || !isSecretChat(chat) || chat.secret.removed) throw new EngineError('denied', 'secret_chat_closed');
+    return chat;
+  }
+
+  startSecretChat(user: string) {
+    return this.#online((ctx) => startChat(ctx, readyOlm(ctx), user));
+  }
+
+  closeSecretChat(chat: number) {
+    return this.#run((ctx) => closeChat(ctx, this.#secret(chat)));
+  }
+
+  setTimer(chat: number, seconds: number) {
+    return this.#run((ctx) => setTimer(ctx, this.#secret(chat), seconds));
+  }
+
+  open(chat: number, seq: number) {
+    return this.#run((ctx) => uncover(ctx, this.#secret(chat), seq));
+  }
+
+  address() {
+    return this.#online(async (ctx) => readyOlm(ctx).account.address);
+  }
+
+  callDevice(conversation: number, user: string, address: string) {
+    return this.#online((ctx) => callDevice(ctx, conversation, user, address));
+  }
+
+  encryptForCall(to: Device, message: CallMessage) {
+    return this.#online((ctx) => encryptForCall(ctx, to, message));
+  }
+
+  decryptFromCall(from: Device, envelope: string) {
+    return this.#online((ctx) => decryptFromCall(ctx, from, envelope));
+  }
+
+  registerFile(ref: string, key: FileKey) {
+    return this.#run((ctx) => registerFile(ctx, ref, key));
+  }
+
+  fileKey(ref: string) {
+    return fileKey(this.#ctx, ref);
+  }
+
+  search(query: SearchQuery) {
+    return search(this.#ctx, query);
+  }
+
+  async evidence(id: number, seq: number) {
+    const chat = this.#ctx.chats.get(id);
+    return chat && evidence(this.#ctx, chat, seq);
+  }
+
+  seal(data: Uint8Array) {
+    return sealData(this.#ctx, data);
+  }
+
+  unseal(data: Uint8Array) {
+    return unsealData(this.#ctx, data);
+  }
+
+  exportHistory() {
+    return exportHistory(this.#ctx);
+  }
+
+  importHistory(data: Uint8Array) {
+    return this.#online((ctx) => importHistory(ctx, data));
+  }
+}

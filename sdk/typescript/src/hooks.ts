@@ -1,0 +1,31 @@
+import type { Method } from './methods.ts';
+import type { OutboxItem, PendingFile } from './outbox-item.ts';
+import type { FileSource, TransferOptions } from './tus.ts';
+import type { Event } from './types.ts';
+
+/** Hooks connect the optional modules, uploads and encryption, to a client. A module assigns the ones that it needs. */
+export interface Hooks {
+  /** Answers a call that must not reach the server. It returns undefined for all other calls. */
+  route?(method: Method, request: object): Promise<unknown> | undefined;
+  /** Like `route`. KithClient calls it once it knows which of the request's chats are encrypted. */
+  routeEncrypted?: Hooks['route'];
+  /** Starts the uploads of outbox items with unfinished `parts`. It runs after each enqueue, retry and reconnect. */
+  upload?(): void;
+  /** Receives the server's events for an encrypted chat. They never change the chat's log directly. */
+  onEncryptedEvent?(event: Event, conversation: number): void;
+  /** Called when events of encrypted chats may have been missed. */
+  onMissedEvents?(): void;
+  fileEncryption?: FileEncryption;
+}
+
+/** FileEncryption handles the files of encrypted chats. */
+export interface FileEncryption {
+  /** Removes a photo's metadata unless `original` is set, and encrypts the file to a new key. */
+  encrypt(
+    file: Blob,
+    original?: boolean,
+  ): Promise<{ encrypted: Blob; mime: string; secret: NonNullable<PendingFile['secret']> }>;
+  /** Runs the next stage of a part's upload. */
+  step(item: OutboxItem, index: number, ciphertext: FileSource, options: TransferOptions): Promise<void>;
+  download(ref: string, signal?: AbortSignal): Promise<Blob>;
+}

@@ -1,0 +1,58 @@
+import type { Storage } from './storage.ts';
+
+/** IndexedDbStorage is a Storage that also accepts values such as Blobs. */
+export interface IndexedDbStorage extends Storage {
+  /** destroy closes and deletes the database. */
+  destroy(): Promise<void>;
+}
+
+/** indexedDbStorage returns a storage for browsers, in the IndexedDB database `name`. */
+export function indexedDbStorage(name = 'kith'): IndexedDbStorage {
+  const opened = open(name);
+  const begin = async (mode: IDBTransactionMode) => (await opened).transaction('rows', mode).objectStore('rows');
+  const available = opened.catch(() => undefined); // Each read and write reports the error.
+  const close = async () => (await available)?.close();
+  return {
+    sharedName: name,
+    async read(prefix) {
+      const rows = await begin('readonly');
+      const range = IDBKeyRange.bound(prefix, `${prefix}\uffff`);
+      const [keys, values] = await Promise.all([result(rows.getAllKeys(range)), result(rows.getAll(range))]);
+      return new Map(keys.map((key, i) => [key as string, values[i]]));
+    },
+    async write(changes) {
+      const rows = await begin('readwrite');
+      const { transaction } = rows;
+      try {
+        for (const [key, value] of changes) value === undefined ? rows.delete(key) : rows.put(value, key);
+      } catch (error) {
+        transaction.abort();
+        throw error;
+      }
+      transaction.commit(); // Commit explicitly, or a closing page could lose the write.
+      await new Promise((resolve, reject) => {
+        transaction.oncomplete = resolve;
+        transaction.onabort = () => reject(transaction.error); // A full disk fails the commit, not the puts.
+      });
+    },
+    close,
+    async destroy() {
+      await close();
+      await result(indexedDB.deleteDatabase(name));
+    },
+  };
+}
+
+async function open(name: string) {
+  const request = indexedDB.open(name, 1);
+  request.onupgradeneeded = () => request.result.createObjectStore('rows');
+  const database = await result(request);
+  database.onversionchange = () => database.close(); // Lets another tab delete the database.
+  return database;
+}
+
+const result = <T>(request: IDBRequest<T>) =>
+  new Promise<T>((resolve, reject) => {
+    request.onsuccess = () => resolve(request.result);
+    request.onerror = () => reject(request.error);
+  });

@@ -1,0 +1,91 @@
+import { KithError } from './errors.ts';
+import { lastSeq, messagesOf, type Log, type Message as MessageEvent } from './log.ts';
+import type { OutboxItem } from './outbox-item.ts';
+import type { SentMessages } from './outbox.ts';
+import { textOf } from './text.ts';
+import type { Content, Event } from './types.ts';
+
+/** Message is a sent, pending or failed message. */
+export interface Message {
+  /** A key for a UI. For a message from `send`, it is the outbox item's ID, also after the message is sent. */
+  id: string;
+  /** The position in the chat. It is set once the status is `sent`. */
+  seq?: number;
+  /** The author's user ID. It is empty if the author is hidden or deleted. */
+  sender: string;
+  /** When the message was sent or queued, in Unix ms. */
+  at: number;
+  /** The text or caption. It is empty for other content, including types that this SDK does not know. */
+  text: string;
+  content: Content;
+  status: 'pending' | 'sent' | 'failed';
+  error?: KithError;
+  /**
+   * Set for an encrypted message that this device cannot show. `encrypted`: the encryption plugin is absent or not
+   * ready. `waiting`: the key has not arrived. `before_link`: it predates this device. `invalid`: it failed a check.
+   */
+  placeholder?: 'encrypted' | 'waiting' | 'before_link' | 'invalid';
+  /** The server's event, with details such as the quoted message. */
+  event?: Event<'MessageSent'>;
+}
+
+export function fromEvent(chat: number, event: MessageEvent, ids: SentMessages['ids']): Message {
+  const { seq, at, by = '', body } = event;
+  const { content = {} } = body;
+  const key = `${chat}:${seq}`;
+  return {
+    id: ids.get(key) ?? key,
+    seq,
+    sender: by,
+    at,
+    text: textOf(content).text ?? '',
+    content,
+    status: 'sent',
+    event,
+    ...(content.encrypted && { placeholder: (body as { status?: Message['placeholder'] }).status ?? 'encrypted' }),
+  };
+}
+
+function fromItem(item: OutboxItem, sender: string): Message {
+  const { id, at, error, request } = item as OutboxItem<'Messages.Send'>;
+  const { content = {} } = request;
+  const message: Message = { id, sender, at, text: textOf(content).text ?? '', content, status: 'pending' };
+  return error ? { ...message, status: 'failed', error: new KithError(error.code, error.message, error) } : message;
+}
+
+/** fingerprint identifies content by the parts that the server does not change: its type, text and files. */
+const fingerprint = ({ content, text }: Message) =>
+  JSON.stringify([
+    Object.keys(content),
+    text.trim(),
+    JSON.stringify(content)
+      .match(/"ref":"[^"]*"/g)
+      ?.sort(),
+  ]);
+
+/** mergeMessages returns a log's messages, followed by the user's messages that are not in the log yet. */
+export function mergeMessages(
+  chat: number,
+  me: string,
+  log: Log,
+  outbox: readonly OutboxItem[],
+  { acknowledged, ids }: SentMessages,
+): Message[] {
+  const sent = messagesOf(log)
+    .filter((event) => !event.body.revoked)
+    .map((event) => fromEvent(chat, event, ids));
+  const unsent: Message[] = [];
+  for (const ack of acknowledged.value)
+    if (ack.chat === chat && ack.seq > (lastSeq(log) ?? 0)) unsent.push(fromItem(ack.item, me));
+  for (const item of outbox) {
+    if (item.method !== 'Messages.Send' || item.request.conversation_id !== chat) continue;
+    const message = fromItem(item, me);
+    // After a lost reply, the event of the message in flight arrives before its acknowledgment.
+    const isEcho = (m: Message) =>
+      m.seq! > item.afterSeq! && (m.sender || me) === me && fingerprint(m) === fingerprint(message);
+    const echo = item.sentAt && !item.error && sent.find(isEcho);
+    if (echo) echo.id = item.id;
+    else unsent.push(message);
+  }
+  return [...sent, ...unsent.filter((m) => !m.content.custom?.quiet)];
+}

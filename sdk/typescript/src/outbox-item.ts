@@ -1,0 +1,68 @@
+import type { KithError } from './errors.ts';
+import type { Method, Request } from './methods.ts';
+
+/** OutboxItem is a command that the server has not acknowledged. */
+export interface OutboxItem<M extends Method = Method> {
+  /** The request ID. */
+  id: string;
+  method: M;
+  request: Request<M> & { conversation_id?: number; to_conversation_id?: number };
+  /** When it was queued, in Unix ms by the device's clock. */
+  at: number;
+  /** For a message, a seq that is known to precede it. */
+  afterSeq?: number;
+  /** Queued offline and never sent, so it can still be canceled. */
+  held?: boolean;
+  /** When it was first sent, in Unix ms. */
+  sentAt?: number;
+  /** Set if the item has failed. It then stays until it is retried or discarded. */
+  error?: Pick<KithError, 'code' | 'reason' | 'params' | 'message'>;
+  /** Files to upload first. */
+  parts?: PendingFile[];
+  /** Items in the same batch upload in order. */
+  batch?: string;
+}
+
+/** EnqueueOptions sets optional fields of a new item. */
+export type EnqueueOptions = Partial<Pick<OutboxItem, 'id' | 'afterSeq' | 'parts' | 'batch'>>;
+
+/**
+ * PendingFile is the upload state of one file. The bytes are stored separately, so that state updates do
+ * not rewrite them.
+ */
+export interface PendingFile {
+  as: string; // The ref used in the request. It is a placeholder until the upload completes.
+  name: string;
+  mime: string;
+  bytes: number;
+  /**
+   * Mode `image` allows conversion to a format that the server accepts. Only `original` preserves
+   * metadata.
+   */
+  mode?: 'image' | 'document' | 'original';
+  encrypt?: boolean; // The file is for an encrypted chat, so only its ciphertext may be uploaded.
+  secret?: { key: string; sha256: string; bytes: number; delete_token?: string }; // Set once it is encrypted.
+  conversions?: number; // Number of conversions so far.
+  ref?: string; // Set once the upload has been created.
+  done?: boolean; // Set once the upload has completed.
+  round?: number; // Number of times that the upload was restarted.
+}
+
+/** uploading reports whether an item has unfinished uploads. */
+export const uploading = (item: OutboxItem) => Boolean(item.parts?.some((p) => !p.done));
+
+/** laneOf returns the chat whose queue an item is in. Each lane sends its items in order, one at a time. */
+export const laneOf = ({ request }: OutboxItem) => request.to_conversation_id ?? request.conversation_id;
+
+/**
+ * isProtective reports whether an item may restrict access, as a block or a privacy change does. Later
+ * items in all lanes wait for it.
+ */
+export const isProtective = (item: OutboxItem) =>
+  /^(Privacy|Modes)\.|\.(Remove|SetSharing|SignOut|Withdraw)$|^Assistants\.Revoke/.test(item.method);
+
+/** reasonExpired is the error reason of an item that was unanswered for too long to be retried safely. */
+export const reasonExpired = 'outbox_item_expired';
+
+/** mayBeSent reports whether a failed item may have taken effect. */
+export const mayBeSent = (item: OutboxItem) => item.error?.reason === reasonExpired;

@@ -1,0 +1,149 @@
+// The dialogs and message logs of one user, held in signals.
+
+import { signal, type Signal } from '@preact/signals-core';
+import type { Context } from './context.ts';
+import { readTo, type Dialog } from './dialog.ts';
+import { empty, keepNewest, type Log } from './log.ts';
+import type { DialogItem, Draft, Event } from './types.ts';
+
+/** The number of messages persisted per conversation. */
+const maxStoredMessages = 50;
+
+/** The number of messages kept in memory for a conversation that is not open. */
+const maxCachedMessages = 240;
+
+/**
+ * DetachedLog holds the older history shown after a jump, while there is a gap between it and the main
+ * log.
+ */
+export type DetachedLog = Signal<Log | undefined>;
+
+/** LocalDialog holds the parts of a dialog that only the encryption engine knows. */
+export interface LocalDialog {
+  peer?: string;
+  last?: Event;
+  draft?: Draft;
+  dialog?: DialogItem; // Set for a secret chat.
+}
+
+/** withoutContent returns a message event without its ciphertext or text. */
+export const withoutContent = ({ seq, at, by }: Event) =>
+  ({ type: 'MessageSent', seq, at, by, body: { content: { encrypted: {} } } }) as Event;
+
+export const isQuiet = (event?: Event) => event?.type === 'MessageSent' && event.body.content?.encrypted?.quiet;
+
+export type Store = ReturnType<typeof createStore>;
+
+export function createStore({ autosave, encrypted }: Context) {
+  /** me is the signed-in user's ID. */
+  const me = signal('');
+
+  /** dialogs holds the user's dialogs by conversation ID. */
+  const dialogs = signal<ReadonlyMap<number, Dialog>>(new Map());
+  const logs = new Map<number, Signal<Log>>();
+  const localDialogs = new Map<number, LocalDialog>();
+
+  /** The open conversations and their detached logs. */
+  const openChats = new Map<number, DetachedLog | undefined>();
+
+  /** Observers of changes to logs. `change` is undefined if the log was replaced. */
+  const logObservers = new Set<(conversation: number, change?: (log: Log) => Log) => void>();
+
+  function updateDialog(conversation: number, change: (dialog: Dialog) => Dialog) {
+    const old = dialogs.value.get(conversation);
+    if (!old) return;
+    const next = change(old);
+    if (next !== old) dialogs.value = new Map(dialogs.value).set(conversation, next);
+  }
+
+  /** log returns the signal with a conversation's latest cached messages. */
+  function log(conversation: number): Signal<Log> {
+    let current = logs.get(conversation);
+    if (!current) {
+      const fresh = (current = signal(empty));
+      logs.set(conversation, fresh);
+      if (conversation < 0) return fresh; // A secret chat leaves no trace in the cache.
+      autosave(`log:${conversation}`, () => {
+        const newest = keepNewest(fresh.value, maxStoredMessages);
+        // Public chats are stored only after joining, and encrypted chats only by the engine.
+        return dialogs.peek().has(conversation) && !encrypted.has(conversation) ? newest : empty;
+      });
+    }
+    return current;
+  }
+
+  /** changeLog applies a change to a conversation's main log and its detached log. */
+  function changeLog(conversation: number, change: (part: Log) => Log) {
+    for (const part of [log(conversation), openChats.get(conversation)])
+      if (part?.value) part.value = change(part.value);
+    for (const observe of logObservers) observe(conversation, change);
+  }
+
+  /**
+   * replaceLog replaces the main log and discards the detached log. The view refetches any messages that it
+   * still needs.
+   */
+  function replaceLog(conversation: number, newest: Log) {
+    const old = openChats.get(conversation);
+    if (old) old.value = undefined;
+    log(conversation).value = newest;
+    for (const observe of logObservers) observe(conversation);
+  }
+
+  /** trim limits the size of a conversation's log, unless the conversation is open. */
+  const trim = (conversation: number, part: Log) =>
+    openChats.has(conversation) ? part : keepNewest(part, maxCachedMessages);
+
+  /** dropConversation removes a conversation's dialog and cached messages. */
+  function dropConversation(conversation: number) {
+    const rest = new Map(dialogs.value);
+    rest.delete(conversation);
+    dialogs.value = rest;
+    log(conversation).value = empty;
+    for (const observe of logObservers) observe(conversation);
+  }
+
+  /** withLocal replaces an encrypted dialog's last message and draft. Without `local`, the result has no content. */
+  function withLocal(d: Dialog, local?: LocalDialog): Dialog {
+    if (d.info?.encrypted) encrypted.add(d.conversation_id!);
+    if (!encrypted.has(d.conversation_id)) return d;
+    const last = d.state?.last;
+    return {
+      ...d,
+      peer: local?.peer ?? d.peer,
+      info: { ...d.info, encrypted: true },
+      settings: { ...d.settings, draft: local?.draft },
+      state: { ...d.state, last: local?.last ?? (last && !isQuiet(last) ? withoutContent(last) : undefined) },
+    };
+  }
+
+  /** showLocalDialog shows the engine's state of a chat in the chat list. A secret chat without one is removed. */
+  function showLocalDialog(id: number, local: LocalDialog | undefined) {
+    if (local) localDialogs.set(id, local);
+    else localDialogs.delete(id);
+    const old = dialogs.value.get(id);
+    if (local?.dialog) {
+      const next = withLocal(local.dialog, local);
+      const { pendingRead = 0 } = old ?? {};
+      dialogs.value = new Map(dialogs.value).set(id, readTo(next, pendingRead, log(id).value, me.value));
+    } else if (old && id < 0) dropConversation(id);
+    else updateDialog(id, (d) => withLocal(d, local));
+  }
+
+  return {
+    me,
+    dialogs,
+    logs,
+    localDialogs,
+    openChats,
+    logObservers,
+    log,
+    updateDialog,
+    changeLog,
+    replaceLog,
+    trim,
+    dropConversation,
+    withLocal,
+    showLocalDialog,
+  };
+}

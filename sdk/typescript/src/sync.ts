@@ -1,0 +1,514 @@
+// Keeps client state in sync with the server. On startup it shows cached data, fetches the changes since
+// the last sync, and then applies live events.
+
+import { batch, signal } from '@preact/signals-core';
+import type { Connection, Listener } from './connection.ts';
+import type { Context } from './context.ts';
+import * as dialog from './dialog.ts';
+import type { KithError } from './errors.ts';
+import {
+  applyEvent,
+  beginsAfter,
+  empty,
+  expired,
+  find,
+  fromPage,
+  isMessage,
+  mergeLatest,
+  without,
+  type Log,
+  type Message,
+} from './log.ts';
+import type { OutboxQueue } from './outbox-queue.ts';
+import type { People, Person } from './people.ts';
+import { isQuiet, withoutContent, type DetachedLog, type Store } from './store.ts';
+import type { Event, SyncedDialog } from './types.ts';
+
+/** SyncEvent is the value passed to onEvent listeners: a server event or a Connected notification. */
+export type SyncEvent = (Event & { conversation?: number }) | { type: 'Connected'; conversation?: number };
+
+/** pageSize is the number of messages per history request. */
+export const pageSize = 60;
+
+/** Polling interval in ms for large conversations, which push events only while open. */
+const pollInterval = 60_000;
+
+/** How often to check for expired messages and mutes, in ms. */
+const expiryInterval = 1000;
+
+/** How long to collect sync triggers before syncing, in ms. */
+const syncDelay = 150;
+
+/** The number of user cards that are persisted. */
+const maxStoredPeople = 5000;
+
+/** Event types that trigger a sync of the chat list. */
+const syncTriggers = new Set<Event['type']>([
+  'DialogJoined',
+  'DialogLeft',
+  'DialogChanged',
+  'MessagesHidden',
+  'Mentioned',
+  'MessageRevoked',
+  'MessagesExpired',
+  'GroupChanged',
+  'GroupPhotoChanged',
+  'ChannelChanged',
+  'RoleChanged',
+  'AdminsChanged',
+  'MemberJoined',
+  'MembersJoined',
+  'MemberLeft',
+  'MemberRemoved',
+  'SubscriberLeft',
+  'GroupDissolved',
+  'PostChanged',
+  'BecameLarge',
+  'AutoDeleteChanged',
+  'ProtectionChanged',
+  'CustomRolesChanged',
+]);
+
+/** The dialog setting that each method changes. */
+const settings: Record<string, 'hidden' | 'archived' | 'muted_until'> = {
+  'Dialogs.SetHidden': 'hidden',
+  'Dialogs.SetArchived': 'archived',
+  'Dialogs.SetMuted': 'muted_until',
+};
+
+/** followsGap reports whether events are missing between `head` and `event`. */
+const followsGap = (event: Event, head: number) =>
+  ((event.type === 'Hole' && event.body.from) || event.seq!) > head + 1;
+
+/** applyInRange is like applyEvent, but skips a message that is older than the cached range. */
+const applyInRange = (log: Log, event: Event) =>
+  event.type === 'MessageSent' && log.rows.length && beginsAfter(log, event.seq) ? log : applyEvent(log, event);
+
+export function createSync(ctx: Context, connection: Connection, store: Store, people: People, outbox: OutboxQueue) {
+  const { autosave, encrypted, hooks, strictOrder, timers } = ctx;
+  const { throttled } = ctx.throttle;
+  const { call, connected, watch } = connection;
+  const { me, dialogs, localDialogs, openChats, updateDialog, dropConversation, withLocal, showLocalDialog } = store;
+  const { log, changeLog, replaceLog, trim } = store;
+  const { fetchProfiles, knownPeople, replacePeople } = people;
+  const apply = strictOrder ? applyInRange : applyEvent;
+  const headOf = (conversation: number) => dialogs.value.get(conversation)?.state?.head ?? 0;
+
+  /** The Dialogs.Sync cursor. The client has applied all changes up to it. */
+  const token = signal('');
+
+  /** hasSynced reports whether the chat list has been loaded at least once. */
+  const hasSynced = () => Boolean(token.value);
+
+  /** load shows the values that autosave has persisted, and starts the periodic work. */
+  function load(cache: ReadonlyMap<string, unknown>) {
+    batch(() => {
+      dialogs.value = new Map(((cache.get('dialogs') as dialog.Dialog[]) ?? []).map((d) => [d.conversation_id!, d]));
+      people.updatePeople((cache.get('people') as Person[]) ?? [], true);
+      for (const [key, value] of cache) if (key.startsWith('log:')) log(Number(key.slice(4))).value = value as Log;
+    });
+    token.value = (cache.get('token') as string) ?? '';
+    autosave('token', () => token.value);
+    autosave('dialogs', () =>
+      [...dialogs.value.values()].filter((d) => d.conversation_id! > 0).map((d) => withLocal(d)),
+    );
+    autosave('people', () => knownPeople().slice(0, maxStoredPeople));
+    expire();
+    timers.every(expiryInterval, expire);
+    timers.every(expiryInterval, endMutes);
+    timers.every(pollInterval, () => {
+      if (connected.value && [...dialogs.value.values()].some((d) => d.info?.large)) scheduleSync();
+    });
+  }
+
+  /**
+   * expire deletes disappearing messages by the device's clock while offline. When online, the server sends
+   * expiry events.
+   */
+  function expire() {
+    if (connected.value) return;
+    const now = ctx.now();
+    for (const [id, d] of dialogs.value) {
+      const current = log(id);
+      const preview = { ...empty, rows: d.state?.last ? [d.state.last as Message] : [] };
+      const gone = expired([...current.value.rows, ...preview.rows, ...(openChats.get(id)?.value?.rows ?? [])], now);
+      if (!gone.length) continue;
+      changeLog(id, (part) => without(part, gone));
+      updateDialog(id, () => ({
+        ...d,
+        state: { ...d.state, last: without(preview, gone).rows[0] ?? current.value.rows.findLast(isMessage) },
+      }));
+      for (const seq of new Set(gone))
+        emit({ type: 'MessagesExpired', seq: 0, at: now, body: { from: seq, through: seq } }, id);
+    }
+  }
+
+  /** endMutes clears expired mutes, so that the views update. The server sends no event for them. */
+  function endMutes() {
+    for (const [id, d] of dialogs.value)
+      if (d.settings?.muted_until && !dialog.isMuted(d, ctx.serverNow()))
+        updateDialog(id, () => ({ ...d, settings: { ...d.settings, muted_until: 0 } }));
+  }
+
+  const listener: Listener = {
+    event: (channel, event) =>
+      channel.startsWith('c:') ? onChatEvent(Number(channel.slice(2)), event) : onUserEvent(event),
+    signal: onSignal,
+    connected() {
+      catchingUp.value = true;
+      void people.retryFailed();
+      emit({ type: 'Connected' });
+    },
+    needsSync() {
+      scheduleSync();
+      hooks.onMissedEvents?.();
+    },
+  };
+
+  /** connect opens the connection, and syncs after each reconnect. */
+  const connect = (accessToken: string) => connection.connect(accessToken, listener);
+
+  const listeners = new Set<(event: SyncEvent) => void>();
+
+  /** onEvent subscribes to all events, signals and reconnects. It returns a function that unsubscribes. */
+  function onEvent(listen: (event: SyncEvent) => void): () => void {
+    listeners.add(listen);
+    return () => listeners.delete(listen);
+  }
+
+  function emit(event: SyncEvent, conversation?: number) {
+    for (const listen of listeners) {
+      try {
+        listen({ ...event, conversation });
+      } catch (error) {
+        ctx.onError(error);
+      }
+    }
+  }
+
+  /** onChatEvent applies a conversation event to its log and dialog, and notifies listeners. */
+  function onChatEvent(conversation: number, event: Event) {
+    if (event.type === 'MessageSent' && event.body.content?.encrypted) encrypted.add(conversation);
+    if (encrypted.has(conversation)) return onEncryptedEvent(conversation, event);
+    if (running) eventsDuringSync.push([conversation, event]);
+    // An old seq is either a replay, or was reassigned by a restored server. The sync covers both.
+    if (strictOrder && catchingUp.value && event.seq! <= headOf(conversation)) return emit(event, conversation);
+    if (strictOrder && followsGap(event, headOf(conversation))) {
+      scheduleSync();
+      return emit(event, conversation);
+    }
+    batch(() => {
+      const current = log(conversation);
+      const overtaken =
+        event.type === 'MessageSent' && event.seq! <= headOf(conversation) && beginsAfter(current.value, event.seq!); // A sync has already moved the log past this message.
+      if (!overtaken) changeLog(conversation, (part) => trim(conversation, apply(part, event)));
+      updateDialog(conversation, (d) => dialog.applyEvent(d, event, me.value));
+      emit(event, conversation);
+    });
+    if (event.type === 'MessageEdited' && !event.body.message) refetchEdited(conversation, event.body.seq!);
+    if (syncTriggers.has(event.type) || (event.type === 'Stub' && !dialogs.value.get(conversation)?.info?.large))
+      scheduleSync(); // A Stub needs a sync to learn whether the user can see the post.
+  }
+
+  /** onEncryptedEvent updates an encrypted conversation's dialog. Only the engine may change its log. */
+  function onEncryptedEvent(conversation: number, event: Event) {
+    hooks.onEncryptedEvent?.(event, conversation);
+    const changesLog = /^Messages?(Sent|Edited|Revoked|Expired)$/.test(event.type);
+    const isNew = event.type === 'MessageSent' && !isQuiet(event) && dialog.canBeUnread(event.body);
+    const counted = isNew ? withoutContent(event) : ({ type: 'Hole', seq: event.seq, body: {} } as Event);
+    if (running) eventsDuringSync.push([conversation, counted]);
+    updateDialog(conversation, (d) =>
+      withLocal(dialog.applyEvent(d, counted, me.value), localDialogs.get(conversation)),
+    );
+    if (!changesLog) emit(event, conversation);
+    if (syncTriggers.has(event.type)) scheduleSync();
+  }
+
+  /** applyDecrypted applies an event from the encryption engine to a log, and notifies listeners. */
+  function applyDecrypted(conversation: number, event: Event) {
+    changeLog(conversation, (part) => trim(conversation, applyInRange(part, event)));
+    emit(event, conversation);
+  }
+
+  /** reloadLog reads an encrypted chat's latest messages again if it is open, and otherwise discards them. */
+  function reloadLog(id: number) {
+    if (!openChats.has(id)) return replaceLog(id, empty);
+    const during: Event[] = [];
+    const stop = onEvent((event) => event.conversation === id && during.push(event as Event));
+    call('Messages.History', { conversation_id: id, limit: pageSize })
+      .then((page) => replaceLog(id, during.reduce(applyEvent, fromPage(page))))
+      .catch(() => {}) // The engine restarts after a failure, which reloads the log again.
+      .finally(stop);
+  }
+
+  /** onUserEvent handles an event from the user's personal log. */
+  function onUserEvent(event: Event) {
+    emit(event);
+    if (event.type === 'MessagesHidden') changeLog(event.body.conversation_id!, (part) => applyEvent(part, event));
+    if (event.type === 'DialogLeft') dropConversation(event.body.conversation_id!);
+    if (event.type === 'ProfileChanged' || event.type === 'MarkChanged' || event.type === 'StatusChanged')
+      void fetchProfiles([me.value]);
+    if (
+      event.type === 'ContactChanged' ||
+      event.type === 'FriendChanged' ||
+      event.type === 'PersonBlocked' ||
+      event.type === 'PersonUnblocked'
+    ) {
+      throttled(
+        () => fetchProfiles(event.body.user_id ? [event.body.user_id] : knownPeople().map((p) => p.user_id)),
+        `card ${event.body.user_id}`,
+      ); // Without a user ID, refetch all cards.
+    }
+    if (syncTriggers.has(event.type)) scheduleSync();
+  }
+
+  function onSignal(event: Event) {
+    const conversation = event.channel ? Number(event.channel.slice(2)) : undefined;
+    emit(event, conversation);
+    if (event.type === 'OwnRightsChanged') scheduleSync();
+    if (!conversation || (event.type !== 'ReadMoved' && event.type !== 'DeliveredMoved')) return;
+    const { user_id, seq = 0 } = event.body;
+    const read = event.type === 'ReadMoved';
+    if (user_id === me.value) {
+      if (read && seq > (dialogs.value.get(conversation)?.state?.read ?? 0)) scheduleSync(); // Read on another device: fetch the new unread count.
+      return;
+    }
+    const mark = read ? 'peer_read' : 'peer_delivered';
+    updateDialog(conversation, (d) => ({ ...d, state: { ...d.state, [mark]: Math.max(seq, d.state?.[mark] ?? 0) } }));
+  }
+
+  let scheduled = false;
+
+  /** scheduleSync requests a sync. Calls in quick succession are coalesced. */
+  function scheduleSync() {
+    if (scheduled) return;
+    scheduled = true;
+    timers.after(token.value ? syncDelay : 0, () => {
+      scheduled = false;
+      throttled(synchronize);
+    });
+  }
+
+  let running: Promise<void> | undefined;
+  let syncRequested = false;
+
+  /**
+   * catchingUp is true while the client is fetching missed events. It resets when the sync completes or is
+   * abandoned.
+   */
+  const catchingUp = signal(false);
+
+  /** Events received during the running sync. They are reapplied after each page, which may predate them. */
+  let eventsDuringSync: [conversation: number, event: Event][] = [];
+
+  /** Retry delay after a transient error, in ms. */
+  const retryAfter = Math.min(5000, ctx.backoff?.max ?? Infinity);
+
+  /** synchronize fetches all missed changes. If a sync is already running, it schedules another pass. */
+  function synchronize(): Promise<void> {
+    syncRequested = true;
+    return (running ??= (async () => {
+      try {
+        while (syncRequested) {
+          syncRequested = false;
+          await fetchPages();
+          catchingUp.value = false;
+        }
+      } catch (error) {
+        if ((error as KithError).reason === 'invalid_sync_token' && token.value) {
+          token.value = '';
+          reset();
+          scheduleSync();
+        } else if ((error as KithError).retryable && connected.value) timers.after(retryAfter, scheduleSync);
+        else catchingUp.value = false; // The next connection resumes from the current token.
+      } finally {
+        running = undefined;
+        eventsDuringSync = [];
+      }
+    })());
+  }
+
+  async function fetchPages() {
+    if (!token.value && !dialogs.value.size) await fetchFirstChats();
+    for (let wasReset = false; ; ) {
+      // `wasReset` is set once the server signals a reset, which invalidates the whole cache.
+      const page = await call('Dialogs.Sync', { token: token.value, people: true });
+      wasReset ||= Boolean(page.reset);
+      for (const d of page.dialogs ?? [])
+        if ((d.reset || wasReset) && openChats.has(d.dialog!.conversation_id!) && !d.dialog!.info?.encrypted)
+          await prefetchLatest(d);
+      batch(() => {
+        if (page.reset) reset();
+        replacePeople(page.people);
+        for (const d of page.dialogs ?? []) applySynced(d);
+        token.value = page.token ?? '';
+      });
+      if (!page.more) return;
+    }
+  }
+
+  /** prefetchLatest prefetches an open chat's latest messages before a reset, so that the chat does not flash empty. */
+  async function prefetchLatest(d: SyncedDialog) {
+    const newest = await call('Messages.History', {
+      conversation_id: d.dialog!.conversation_id!,
+      limit: pageSize,
+    }).catch((error: KithError) => {
+      if (error.retryable) throw error;
+    });
+    [d.reset, d.events] = [true, newest?.events];
+    syncRequested = true; // Sync again to pick up changes made during this fetch.
+  }
+
+  /**
+   * fetchFirstChats fetches the top of the chat list, so that a new device can render before its full sync
+   * completes.
+   */
+  async function fetchFirstChats() {
+    const page = await call('Dialogs.List', { pinned_first: true, people: true, limit: 30 });
+    batch(() => {
+      replacePeople(page.people);
+      const listed = (page.dialogs ?? []).map((d) => withLocal(d, localDialogs.get(d.conversation_id!)));
+      dialogs.value = new Map([...secretChats(), ...listed.map((d) => [d.conversation_id!, d] as const)]);
+    });
+  }
+
+  const secretChats = () => [...dialogs.value].filter(([id]) => id < 0);
+
+  function reset() {
+    dialogs.value = new Map(secretChats());
+    for (const [id, log] of store.logs) if (!encrypted.has(id)) log.value = empty;
+  }
+
+  function applySynced({ dialog: item, left, reset, more, through = 0, events = [], hidden = [] }: SyncedDialog) {
+    const id = item!.conversation_id!;
+    if (left) return dropConversation(id);
+    for (const { method, request } of outbox.items.value) {
+      // Preserve settings changes that are still in the outbox.
+      const name = settings[method];
+      if (name && request.conversation_id === id)
+        item!.settings = { ...item!.settings, [name]: (dialogs.value.get(id) ?? item!).settings?.[name] };
+    }
+    const { pendingRead = 0 } = dialogs.value.get(id) ?? {};
+    const newer: Event[] = [];
+    for (const [conversation, event] of eventsDuringSync) {
+      if (conversation !== id || event.seq! <= through) continue;
+      if (!strictOrder || !followsGap(event, newer.at(-1)?.seq ?? through)) newer.push(event);
+    }
+    const skipsEvents = strictOrder && !events.length && through > headOf(id); // As a first sync does.
+    dialogs.value = new Map(dialogs.value).set(
+      id,
+      withLocal(
+        newer.reduce((d, event) => dialog.applyEvent(d, event, me.value), item!),
+        localDialogs.get(id),
+      ),
+    );
+    if (encrypted.has(id)) {
+      if (reset || more || events.length) hooks.onMissedEvents?.(); // In case its live events were missed.
+    } else if (item!.info?.type !== 'TRIBE') {
+      // Tribes are skipped because their posts are always fetched on demand.
+      if (reset || more || skipsEvents) replaceLog(id, { ...fromPage({ events }), before: true });
+      else changeLog(id, (part) => trim(id, events.reduce(apply, part)));
+      changeLog(id, (part) => without(newer.reduce(apply, part), hidden));
+    }
+    if (pendingRead)
+      updateDialog(id, (d) => ({ ...dialog.readTo(d, pendingRead, log(id).value, me.value), pendingRead }));
+  }
+
+  /**
+   * Seqs of edited messages to refetch, by conversation. Each conversation uses one throttle slot, so it
+   * cannot starve other requests.
+   */
+  const edited = new Map<number, Set<number>>();
+
+  function refetchEdited(conversation: number, seq: number) {
+    if (dialogs.value.get(conversation)?.state?.last?.seq === seq) scheduleSync();
+    const isCached = (seq: number) =>
+      log(conversation).value.rows.some((r) => r.seq === seq || (isMessage(r) && r.body.reply_to === seq));
+    const isNeeded = (seq: number) => openChats.has(conversation) || isCached(seq); // An open chat may be showing older history.
+    if (!isNeeded(seq)) return;
+    const seqs = (edited.get(conversation) ?? new Set()).add(seq);
+    edited.set(conversation, seqs);
+    throttled(function next() {
+      const first = [...seqs].find(isCached) ?? [...seqs][0];
+      if (first === undefined) return;
+      seqs.delete(first);
+      if (isNeeded(first))
+        refetchMessage(conversation, first).catch((error: KithError) => {
+          if (error.retryable) timers.after(retryAfter, () => refetchEdited(conversation, first));
+        });
+      if (seqs.size) queueMicrotask(() => throttled(next, seqs));
+    }, seqs);
+  }
+
+  /** refetchMessage refetches a message whose edit event did not include the new content. */
+  async function refetchMessage(conversation: number, seq: number) {
+    const { events = [] } = await call('Messages.History', { conversation_id: conversation, around: seq, limit: 1 });
+    const message = find(fromPage({ events }), seq)?.body;
+    if (!message || find(log(conversation).value, seq)?.body.revoked) return;
+    const edit = { type: 'MessageEdited', seq: 0, body: { seq, message } } as Event;
+    changeLog(conversation, (part) => applyEvent(part, edit));
+    emit(edit, conversation);
+  }
+
+  const fetchLatest = (conversation: number) =>
+    call('Messages.History', { conversation_id: conversation, limit: pageSize }).then(
+      (newest) => {
+        log(conversation).value = mergeLatest(log(conversation).value, newest);
+      },
+      () => {},
+    ); // Offline: keep the cached messages.
+
+  /**
+   * trackConversation keeps an open conversation's main and detached logs up to date. It returns a function
+   * that stops tracking. `refresh` is called when the latest messages need to be fetched.
+   */
+  function trackConversation(
+    conversation: number,
+    old?: DetachedLog,
+    refresh = () => fetchLatest(conversation),
+  ): () => void {
+    const current = log(conversation).value;
+    if (current.before && current.rows.length < pageSize) void refresh();
+    openChats.set(conversation, old);
+    const onMissedEvents = () => {
+      void refresh();
+      if (strictOrder) scheduleSync(); // Only a sync moves the head past the missed events.
+    };
+    const stop = dialogs.value.get(conversation)?.info?.large
+      ? watch(conversation, listener, onMissedEvents)
+      : undefined;
+    if (stop && connected.value) {
+      catchingUp.value = true;
+      scheduleSync();
+    } // Large conversations push no events while closed, so catch up.
+    return () => {
+      if (openChats.get(conversation) === old) openChats.delete(conversation);
+      stop?.();
+    };
+  }
+
+  /** invalidate makes the open views of a tribe or page refetch their data. */
+  const invalidate = (conversation: number) => emit({ type: 'AccessChanged', body: {} } as Event, conversation);
+
+  /**
+   * watchConversation subscribes to a large tribe or a comment thread, and returns a function that
+   * unsubscribes. It emits AccessChanged when events may have been missed.
+   */
+  const watchConversation = (conversation: number) => watch(conversation, listener, () => invalidate(conversation));
+
+  return {
+    load,
+    connect,
+    catchingUp,
+    hasSynced,
+    headOf,
+    onEvent,
+    scheduleSync,
+    trackConversation,
+    watchConversation,
+    invalidate,
+    applyDecrypted,
+    reloadLog,
+    showLocalDialog,
+  };
+}

@@ -1,0 +1,120 @@
+import { computed, effect, signal, untracked, type ReadonlySignal } from '@preact/signals-core';
+import type { Core } from './core.ts';
+import type { KithError } from './errors.ts';
+import { firstSeq, lastSeq, mergeLatest, prependPage, type Log } from './log.ts';
+import { mergeMessages, type Message } from './message.ts';
+import { observable } from './observable.ts';
+import type { SentMessages } from './outbox.ts';
+import { createReadMarkers } from './read-markers.ts';
+import { shared } from './shared.ts';
+import { pageSize } from './sync.ts';
+import { retryDelay } from './timers.ts';
+import { trackTyping } from './typing.ts';
+
+/** Timeline is a live view of a chat's latest messages. */
+export interface Timeline {
+  /** Sent messages in order and without gaps, followed by pending and failed ones. Deleted messages are omitted. */
+  readonly messages: ReadonlySignal<readonly Message[]>;
+  /** Whether older messages may exist. */
+  readonly hasOlder: ReadonlySignal<boolean>;
+  /** The IDs of the other users who are typing. */
+  readonly typing: ReadonlySignal<readonly string[]>;
+  /** loadOlder adds a page of older messages. It needs a connection. */
+  loadOlder(): Promise<void>;
+  /** markRead marks the messages up to `seq` as read, by default all. It works offline. */
+  markRead(seq?: number): void;
+  /** close releases the timeline's older messages and its subscription. */
+  close(): void;
+}
+
+/** createTimelines returns a function that opens a timeline. The timelines of one chat share their state. */
+export function createTimelines(core: Core, sent: SentMessages): (chat: number) => Timeline {
+  const { store, outbox } = core;
+  const typingIn = trackTyping(core);
+  const markRead = createReadMarkers(core);
+  return shared((chat: number): Timeline => {
+    const log = store.log(chat);
+    const stop = keepLoaded(core, chat);
+    let loading: Promise<void> | undefined;
+    async function loadOlder() {
+      while (log.peek().before) if (await fetchPage(core, chat, firstSeq(log.peek()))) return;
+    }
+    return {
+      messages: observable(
+        () => mergeMessages(chat, store.me.value, log.value, outbox.items.value, sent),
+        core.onError,
+      ),
+      hasOlder: observable(() => log.value.before, core.onError),
+      typing: observable(() => typingIn(chat), core.onError),
+      loadOlder: () => (loading ??= untracked(loadOlder).finally(() => (loading = undefined))),
+      markRead(seq) {
+        const latest = Math.max(lastSeq(log.peek()) ?? 0, store.dialogs.peek().get(chat)?.state?.last?.seq ?? 0);
+        untracked(() => markRead(chat, seq ?? latest));
+      },
+      close() {
+        stop();
+        log.value = store.trim(chat, log.peek());
+      },
+    };
+  });
+}
+
+/**
+ * fetchPage adds the page before a seq, or else the latest page, to a chat's log. It returns false if the page no
+ * longer fits the log. Changes made during the request are applied again, because the page may predate them.
+ */
+async function fetchPage({ connection, store }: Core, chat: number, before?: number): Promise<boolean> {
+  const changes: (((log: Log) => Log) | undefined)[] = [];
+  const observe = (id: number, change?: (log: Log) => Log) => id === chat && changes.push(change);
+  store.logObservers.add(observe);
+  try {
+    const page = await connection.call('Messages.History', { conversation_id: chat, before, limit: pageSize });
+    const log = store.log(chat);
+    if (changes.includes(undefined) || (before && before !== firstSeq(log.value))) return false;
+    log.value = changes.reduce((next, change) => change!(next), (before ? prependPage : mergeLatest)(log.value, page));
+    return true;
+  } finally {
+    store.logObservers.delete(observe);
+  }
+}
+
+/** keepLoaded fetches a chat's latest messages whenever its log lacks them. It returns a function that stops. */
+function keepLoaded(core: Core, chat: number): () => void {
+  const { connection, store, sync, timers } = core;
+  const exists = computed(() => store.dialogs.value.has(chat));
+  const large = computed(() => store.dialogs.value.get(chat)?.info?.large);
+  const stale = signal(false);
+  const fetching = signal(false);
+  let failures = 0;
+
+  const markStale = async () => void (stale.value = true);
+  const observe = (id: number, change?: unknown) => id === chat && !change && markStale();
+  store.logObservers.add(observe);
+
+  async function refresh() {
+    [stale.value, fetching.value] = [false, true];
+    try {
+      await fetchPage(core, chat);
+      failures = 0;
+    } catch (error) {
+      if ((error as KithError).retryable) await timers.sleep(retryDelay(failures++, core.backoff)).then(markStale);
+      else core.onError(error);
+    }
+    fetching.value = false;
+  }
+
+  const stopTracking = effect(() => {
+    void large.value; // A chat needs its own subscription once it becomes large.
+    if (exists.value) return untracked(() => sync.trackConversation(chat, undefined, markStale));
+  });
+  const stopFetching = effect(() => {
+    const available = connection.connected.value || core.encrypted.has(chat); // Decrypted history is on the device.
+    if (stale.value && !fetching.value && exists.value && available) void untracked(refresh);
+  });
+  if (!exists.peek()) void markStale();
+  return () => {
+    stopTracking();
+    stopFetching();
+    store.logObservers.delete(observe);
+  };
+}

@@ -1,0 +1,34 @@
+/** Auth supplies a client with access tokens. */
+export interface Auth {
+  /**
+   * getToken returns an access token. Unless `refresh` is set, it may return a stored token, even an expired one.
+   * A KithError with the code `unauthorized` signs the client out. Any other error is retried.
+   */
+  getToken(refresh: boolean): Promise<string>;
+  /** signOut deletes the stored credentials. */
+  signOut?(): Promise<void>;
+}
+
+/** Session is an access token and its claims. */
+export interface Session {
+  token: string;
+  user: string;
+  tenant: string;
+  device: string;
+}
+
+/** parseToken decodes a JWT's claims without verifying its signature. It returns undefined for any other text. */
+export function parseToken(token: string): Session | undefined {
+  try {
+    const bytes = atob(token.split('.')[1]!.replaceAll('-', '+').replaceAll('_', '/'));
+    const json = decodeURIComponent(escape(bytes)); // React Native has no TextDecoder.
+    const { sub, tenant = '', device = '' } = JSON.parse(json);
+    return sub ? { token, user: sub, tenant, device } : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** randomId returns 128 random bits in hex. Unlike crypto.randomUUID, it also works on plain HTTP. */
+export const randomId = () =>
+  Array.from(crypto.getRandomValues(new Uint8Array(16)), (b) => b.toString(16).padStart(2, '0')).join('');

@@ -1,0 +1,3 @@
+channels: [conda-forge]
+dependencies:
+  - openjdk=8.0.472

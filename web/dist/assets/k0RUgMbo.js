@@ -1,0 +1,1 @@
+export{n as openSafetyNumber}from"./kBq5xWPr.js";

@@ -1,1 +1,0 @@
-export{Ft as canRefreshToken,Bt as refreshToken}from"./first-EVONgeHH.js";

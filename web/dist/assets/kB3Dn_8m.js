@@ -1,1 +1,0 @@
-import{Fa as e,Mo as t,Pa as n,Wa as r,zr as i}from"./first-EVONgeHH.js";import{t as a}from"./k0VR4t09.js";import{n as o}from"./kD7TqYz8.js";function s({path:[s,c=``,l]}){let u=r.value&&i.value!==`starting`;return t(()=>{u&&(location.replace(s===`link`?e(`encryption`):n(c)),s===`link`?a(c):o(c,l))},[u,s,c,l]),null}export{s as EncryptionLink};

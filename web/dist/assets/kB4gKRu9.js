@@ -1,1 +1,0 @@
-import{xn as e,xo as t}from"./first-EVONgeHH.js";var n=t(()=>!e.value.length||e.value.includes(`listed_page`));export{n as t};

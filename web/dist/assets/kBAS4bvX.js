@@ -1,1 +1,0 @@
-import{Ir as e,Zt as t,ar as n,un as r}from"./first-EVONgeHH.js";function i({dialog:i,says:a,children:o}){return e(`div`,{class:`profile`,children:[e(n,{dialog:i,size:88}),e(`h2`,{dir:`auto`,children:r(i)}),e(`p`,{class:`small soft`,children:t(i)}),a&&e(`p`,{class:`bio`,dir:`auto`,children:a}),o]})}export{i as t};

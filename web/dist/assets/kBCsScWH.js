@@ -1,1 +1,0 @@
-export{t as GeneratedMessage,n as OpenAnswers,r as Stop}from"./k2V4xz5c.js";

@@ -1,0 +1,1 @@
+export{n as sendCommand}from"./kDFDN0In.js";

@@ -1,1 +1,0 @@
-export{t as EvidenceContent}from"./k7jFtjF0.js";

@@ -1,1 +1,0 @@
-import{ni as e}from"./first-EVONgeHH.js";var t=e({key:`premium`,first:{},ask:e=>e(`Premium.Get`,{}),after:e=>e,events:[`PremiumChanged`]});export{t};

@@ -1,1 +1,0 @@
-export{t as EmptyGroup,n as InviteButtons}from"./kDR6uH5v.js";

@@ -1,1 +1,0 @@
-import{Ca as e,Ta as t,To as n}from"./first-EVONgeHH.js";var r=e=>`once:${e.conversation_id}:${e.seq}:`,i=n(new Map),a=e=>i.value.get(r(e));function o(e,n){i.value=new Map(i.value).set(r(e),n),t(r(e),n)}async function s(t){let n=(await e(r(t))).get(r(t));n!==void 0&&n<(a(t)??1/0)&&(i.value=new Map(i.value).set(r(t),n))}export{s as n,o as r,a as t};

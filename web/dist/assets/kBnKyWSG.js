@@ -1,0 +1,1 @@
+export{r as askConsent}from"./kB3GtqD2.js";

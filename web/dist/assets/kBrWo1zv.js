@@ -1,1 +1,0 @@
-export{t as JoinScreen,n as asDialog}from"./kDMv46YL.js";

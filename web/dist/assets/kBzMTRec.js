@@ -1,1 +1,0 @@
-import{Ar as e,aa as t,ma as n}from"./first-EVONgeHH.js";import{t as r}from"./kDBhmpBt.js";var i=t=>e(r.switchAsk,r.switchSays(t.user),r.switchAccount,()=>{n(t).then(e=>e?location.reload():a())});function a(){t.value=r.ended.invalid.title}export{i as askToSwitch,a as refuseLink};

@@ -1,1 +1,0 @@
-import{To as e,Wa as t,wo as n}from"./first-EVONgeHH.js";var r=e(void 0);async function i(){let e=await fetch(`/map.json`);if(!e.ok)return;let t=await e.json();r.value=t.tile_url?t:null}n(()=>{t.value&&r.value===void 0&&i().catch(()=>{})});export{r as t};

@@ -1,0 +1,1 @@
+export{t as ShortcutSheet}from"./kDUMp4bO.js";

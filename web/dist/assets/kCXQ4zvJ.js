@@ -1,1 +1,0 @@
-import{Ir as e,Jt as t,Pr as n,po as r}from"./first-EVONgeHH.js";var i=({hasEarlier:i,...a})=>e(`li`,{children:e(`button`,{class:`wide`,onClick:()=>t(a,{hasEarlier:i}),children:[e(n,{name:`flag`}),r.report]})});export{i as t};

@@ -1,1 +1,0 @@
-import{Pi as e,Ri as t,Xi as n,ta as r,vi as i}from"./first-EVONgeHH.js";function a(e,t,a){r(`Messages.Send`,{conversation_id:e,content:t,reply:a?{seq:a}:void 0},{since:n(i(e).value)??0})}var o=(n,r,i=``)=>n.peer||!t(i)||r.includes(`@`)?r:`${r}@${e(i)}`,s=(e,t,n)=>a(e.conversation_id,{text:{text:o(e,t,n)}});export{s as n,a as r,o as t};

@@ -1,1 +1,0 @@
-export{t as backUp,n as backingUp,r as backupItem,i as configureBackup,a as deleteBackup,o as restoreBackup,s as settingsItem}from"./kQrLJXIt.js";

@@ -1,1 +1,0 @@
-export{t as errorText}from"./kBq43J8m.js";

@@ -1,1 +1,0 @@
-export{t as inviteSheet}from"./kClal8LT.js";

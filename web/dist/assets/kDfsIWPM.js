@@ -1,1 +1,0 @@
-import{Ba as e,Mo as t,Wa as n,bo as r}from"./first-EVONgeHH.js";function i(i){let a=r({});return t(()=>{n.value&&e(`Bots.Get`,{bot_id:i}).then(({bot:e})=>{a.value={settings:e?.settings}},e=>{a.value={error:e.message}})},[i,n.value]),a.value}export{i as t};

@@ -1,1 +1,0 @@
-export{n as uploadAll,r as uploadFile}from"./kBETvdvu.js";

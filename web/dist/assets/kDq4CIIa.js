@@ -1,0 +1,1 @@
+export{t as ContactCard,n as isPhoneNumber}from"./kD8p31V2.js";

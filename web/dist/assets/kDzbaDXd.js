@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kDy5nDrq.js","assets/first-EVONgeHH.js","assets/kXKyaHtl.js","assets/first-2Zym0pr7.css"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kB2daOFx.js";import{mo as n}from"./first-EVONgeHH.js";var r=await t(t=>e(Object.assign({"./i18n/en.ts":()=>n(()=>import(`./kIJkuhw2.js`),[]),"./i18n/ru.ts":()=>n(()=>import(`./kDy5nDrq.js`),__vite__mapDeps([0,1,2,3])),"./i18n/zh.ts":()=>n(()=>import(`./kG_NplyY.js`),[])}),`./i18n/${t}.ts`,3));export{r as t};

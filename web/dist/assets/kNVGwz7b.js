@@ -1,1 +1,0 @@
-export{t as attachmentPlace,n as download,r as fetchFile,i as freshToken,a as isFinal,o as loadFile,s as onFileGone,c as retryDelay,l as saveBlob,u as signedUrl,d as toFileError,f as useFile}from"./kuDEVpXE.js";

@@ -1,1 +1,0 @@
-import{t as e}from"./kB1ipajF.js";import{t}from"./kDCZDIM3.js";import{Ir as n,ka as r}from"./first-EVONgeHH.js";var i=({dialog:i})=>n(e,{dialog:i,group:t(i.conversation_id),first:r.value.at===`tribes`?r.value.path[2]:void 0});export{i as TribeMembers};

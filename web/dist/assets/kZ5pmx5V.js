@@ -1,0 +1,1 @@
+export{t as strings}from"./kCDylu-6.js";

@@ -1,0 +1,1 @@
+export{t as saveMessage}from"./kB2q-8Aq.js";

@@ -1,1 +1,0 @@
-import{Ir as e,Pr as t}from"./first-EVONgeHH.js";var n=({icon:n,name:r,act:i,bad:a})=>e(`li`,{children:e(`button`,{class:a?`bad`:`wide`,onClick:i,children:[e(t,{name:n}),r]})});export{n as t};

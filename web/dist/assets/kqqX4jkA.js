@@ -1,0 +1,1 @@
+export{t as subscribe}from"./kOQ6qAK_.js";

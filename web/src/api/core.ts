@@ -1,0 +1,74 @@
+// The app's one instance of the SDK core, adapted to the browser and to the user's language.
+
+import { KithError, type Problem } from '@kith/sdk';
+import { codeExpired, codeSignedOut, createCore, reasonExpired } from '@kith/sdk/core';
+import { language, t } from '../i18n/index.ts';
+import { isEncrypted, markEncrypted } from '../store/encrypted.ts';
+import { autosave, save } from '../store/persist.ts';
+import { serverNow } from '../store/time.ts';
+import { loadOutbox } from '../store/upgrade.ts';
+
+export const core = createCore({
+  url: globalThis.location?.origin,
+  device: deviceInfo,
+  getToken,
+  storage: {
+    read: loadOutbox,
+    write: async (changes) => void (await Promise.all(changes.map((change) => save(...change)))),
+  },
+  autosave,
+  encrypted: { has: isEncrypted, add: markEncrypted },
+  now: () => Date.now(),
+  serverNow,
+  toError: toApiError,
+  onError: (error) => reportError(error),
+});
+
+const errorTexts: Record<string, () => Promise<{ default: Record<string, string> }>> = {
+  ru: () => import('../i18n/errors/ru.json'),
+  zh: () => import('../i18n/errors/zh.json'),
+};
+
+/** formatParam shows RFC 3339 times in the user's time zone, and other values unchanged. */
+const formatParam = (value = '') =>
+  /^\d{4}-.*Z$/.test(value) && Date.parse(value) ? new Date(value).toLocaleString(language.value) : value;
+
+/** toApiError translates a server error by its reason. Without a translation, it uses the server's English message. */
+export async function toApiError({ code = '', reason = '', detail = '', params }: Problem): Promise<KithError> {
+  if (code === 'offline') return new KithError(code, t.offline);
+  if (reason === reasonExpired) return new KithError(code, t.mayBeSent, { reason });
+  const texts = await errorTexts[language.value]?.().catch(() => undefined);
+  const message = texts?.default[reason]?.replace(/{(\w+)}/g, (_, name) => formatParam(params?.[name]));
+  return new KithError(code, message ?? detail, { reason, params });
+}
+
+/**
+ * The SDK calls getToken when the token expires. It retries if getToken throws, and disconnects if the
+ * result is empty.
+ */
+async function getToken(): Promise<string> {
+  const { refreshToken, canRefreshToken } = await import('./http.ts');
+  const end = (code: number) => {
+    core.connection.closeCode.value = code;
+    return '';
+  };
+  return !canRefreshToken()
+    ? end(codeExpired)
+    : refreshToken().catch((no: KithError) => {
+        if (no.code !== 'unauthorized') throw no;
+        return end(codeSignedOut);
+      });
+}
+
+/** deviceInfo describes this browser for the user's device list. */
+export function deviceInfo() {
+  const agent = navigator.userAgent;
+  const first = (names: string[]) => names.find((name) => agent.includes(name));
+  const browser = first(['Edg', 'OPR', 'Firefox', 'Chrome', 'Safari']) ?? 'Browser';
+  const model = { Edg: 'Edge', OPR: 'Opera' }[browser] ?? browser;
+  const os = first(['Android', 'iPhone', 'iPad', 'Windows', 'Mac OS', 'CrOS', 'Linux']) ?? '';
+  // Only some mobile browsers report the network type, and none reports the carrier.
+  const type = (navigator as { connection?: { type?: string } }).connection?.type;
+  const network_type = ['wifi', 'cellular', 'ethernet', 'bluetooth'].find((known) => known === type);
+  return { model, os, sdk: 'centrifuge-js', app: 'Kith web', network_type };
+}
