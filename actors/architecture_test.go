@@ -47,7 +47,8 @@ var imports = map[string]string{
 	"storage/objects/objectstest": "storage/objects", // Only for tests: no package may import it.
 
 	"actors/adselect":              "", // Keep this empty: the choice of an ad must not depend on messages.
-	"actors/cluster":               "actors/entity actors/pb actors/host actors/cluster/raft storage storage/objects storage/keyfile storage/keyring",
+	"actors/cluster":               "actors/entity actors/pb actors/host actors/tenancy actors/cluster/clusterpb actors/cluster/raft storage storage/objects storage/keyfile storage/keyring",
+	"actors/cluster/clusterpb":     "actors/pb",
 	"actors/cluster/raft":          "actors/entity storage actors/mutant",
 	"actors/cluster/raft/rafttest": "actors/cluster/raft storage storage/cryptfs storage/keyring actors/mutant", // Only for tests: no package may import it.
 	"actors/conversation":          "actors/entity actors/pb actors/policy actors/mutant",
@@ -131,6 +132,7 @@ var imports = map[string]string{
 	"internal/service/sponsored":   "actors/entity actors/pb actors/invoke gateway/httpapi gateway/ratelimit",
 	"internal/service/translate":   "actors/entity actors/tenancy gateway/auth internal/outbound actors/pb actors/conversation actors/invoke internal/service/files gateway/httpapi internal/media internal/llm internal/legal/processors internal/llm/moderation",
 	"internal/service/webhooks":    "actors/entity actors/tenancy actors/pb gateway/wire actors/invoke internal/outbound internal/legal/processors internal/service/easemob/payload internal/workgroup",
+	"internal/tracing":             "actors/entity actors/host",
 	"internal/turnrelay":           "gateway/ratelimit",
 	"internal/workgroup":           "",
 

@@ -1,5 +1,5 @@
-// Package cluster replicates a store across nodes. All nodes form one Raft group. Each has the
-// whole store, its own client connections and its own search index. The leader runs the entities.
+// Package cluster replicates a store across nodes, and connects stateless gateways to them. All nodes form
+// one Raft group. Each has the whole store and its own search index. The leader runs the entities.
 //
 //	socket ─▶ router ─▶ leader's host.Core ─▶ one log entry: rows, replies, events
 //	socket ◀─ publisher ◀─ state machine ◀─ the entry, once it is durable on a majority
@@ -8,11 +8,13 @@
 // the log. After a failover a node therefore knows which of its commands never ran, and resends
 // exactly those, in order (router.go).
 //
+// A Gateway has the same router and publisher, but no store. One node sends it its part of each log
+// entry, and answers its reads. If that node fails, the gateway resumes at the same log index on
+// another one. The gateway files implement the gateway's side, and the feed files the node's.
+//
 // A single server is a Node without a group, and commits directly to its store. Its first
 // invitation bootstraps the group without downtime, with that store as the first snapshot
 // (membership_join.go).
 //
-// Nodes use HTTP over TLS 1.3 with one shared key (transport.go). Each has two streams to every
-// peer: one for Raft, and one for heartbeats, presence and signals (peers.go). A third stream
-// carries commands to the leader (leader.go).
+// All traffic is gRPC with mutual TLS, and is defined in clusterpb/cluster.proto.
 package cluster

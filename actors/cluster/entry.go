@@ -21,7 +21,8 @@ type entry struct {
 	membership *membership // nil if unchanged
 	compare    []uint32    // shards to checksum
 
-	replies map[uint64][]byte // encoded replies to this node's calls, by call number; set by decodeEntry
+	outcomes []*pb.PeerOutcome // the encoded form of results.Calls, once the entry is encoded or decoded
+	decoded  bool              // replies exist only in outcomes
 }
 
 func (e *entry) encode() ([]byte, error) {
@@ -33,8 +34,11 @@ func (e *entry) encode() ([]byte, error) {
 	outcomes, audiences, events := make([]pb.PeerOutcome, len(b.Calls)), map[*entity.Audience]uint32{}, uint32(0)
 	for i := range b.Calls {
 		out := &outcomes[i]
-		if err := encodeResult(out, &b.Calls[i]); err != nil {
-			return nil, err
+		if n := &b.Calls[i]; n.ID.Router != 0 {
+			out.Router, out.Number, out.Awaited = n.ID.Router, n.ID.Number, n.TellsPending
+			if err := encodeResult(out, n.Result); err != nil {
+				return nil, err
+			}
 		}
 		for _, event := range b.Calls[i].Events {
 			events++
@@ -53,6 +57,7 @@ func (e *entry) encode() ([]byte, error) {
 		}
 		carried.Outcomes = append(carried.Outcomes, out)
 	}
+	e.outcomes = carried.Outcomes
 	return carried.MarshalVT()
 }
 
@@ -60,12 +65,7 @@ func (e *entry) encode() ([]byte, error) {
 // deduplicated within an entry.
 const smallAudience = 8
 
-func encodeResult(out *pb.PeerOutcome, n *host.CallResult) (err error) {
-	if n.ID.Router == 0 {
-		return nil
-	}
-	r := &n.Result
-	out.Router, out.Number, out.Awaited = n.ID.Router, n.ID.Number, n.TellsPending
+func encodeResult(out *pb.PeerOutcome, r entity.Result) (err error) {
 	out.Cost = []uint64{uint64(r.Rows), uint64(r.Bytes), uint64(r.Written), uint64(r.Effects), uint64(r.Took)}
 	if r.Err != nil {
 		out.Error = r.Err.Proto()
@@ -75,8 +75,8 @@ func encodeResult(out *pb.PeerOutcome, n *host.CallResult) (err error) {
 	return err
 }
 
-// decodeEntry decodes a log entry, keeping only the replies addressed to the given router. If registry is
-// nil, it skips all replies and events.
+// decodeEntry decodes a log entry, including the results for the given router. If registry is nil, it skips
+// all results and events.
 func decodeEntry(data []byte, registry *entity.Registry, router uint64) (e *entry, err error) {
 	var carried pb.PeerEntry
 	if err := carried.UnmarshalVT(data); err != nil {
@@ -89,18 +89,21 @@ func decodeEntry(data []byte, registry *entity.Registry, router uint64) (e *entr
 	if e.membership, err = decodeMembership(carried.Roster); err != nil || registry == nil {
 		return e, err
 	}
-	e.results.Calls, e.replies = make([]host.CallResult, len(carried.Outcomes)), map[uint64][]byte{}
-	events := make([]*entity.Event, 0, len(carried.Outcomes))
-	for i, out := range carried.Outcomes {
+	return e, e.decodeOutcomes(carried.Outcomes, registry, router)
+}
+
+func (e *entry) decodeOutcomes(outcomes []*pb.PeerOutcome, registry *entity.Registry, router uint64) error {
+	e.results.Calls, e.outcomes, e.decoded = make([]host.CallResult, len(outcomes)), outcomes, true
+	events := make([]*entity.Event, 0, len(outcomes))
+	for i, out := range outcomes {
 		n := &e.results.Calls[i]
 		if out.Router == router {
-			decodeResult(n, out)
-			e.replies[out.Number] = out.Reply
+			n.ID, n.TellsPending, n.Result = host.CallID{Router: out.Router, Number: out.Number}, out.Awaited, decodeResult(out)
 		}
 		for j, text := range out.Events {
 			event, err := registry.UnmarshalEvent(text)
 			if err != nil || j >= len(out.Audiences) || int(out.Audiences[j]) > len(events) {
-				return nil, errors.Join(errMalformed, err)
+				return errors.Join(errMalformed, err)
 			}
 			if earlier := out.Audiences[j]; earlier != 0 {
 				event.Audience = events[earlier-1].Audience
@@ -109,15 +112,27 @@ func decodeEntry(data []byte, registry *entity.Registry, router uint64) (e *entr
 		}
 		n.Events = events[len(events)-len(out.Events):]
 	}
-	return e, nil
+	return nil
 }
 
-func decodeResult(n *host.CallResult, out *pb.PeerOutcome) {
+// decodeResult returns a result without its reply, whose type only the caller knows. See decodeReply.
+func decodeResult(out *pb.PeerOutcome) entity.Result {
 	var cost [5]uint64
 	copy(cost[:], out.Cost)
-	n.ID, n.TellsPending = host.CallID{Router: out.Router, Number: out.Number}, out.Awaited
-	n.Result = entity.Result{Rows: int(cost[0]), Bytes: int(cost[1]), Written: int(cost[2]), Effects: int(cost[3]), Took: time.Duration(cost[4])}
-	n.Result.Err = entity.ErrorFromProto(out.Error)
+	return entity.Result{
+		Rows: int(cost[0]), Bytes: int(cost[1]), Written: int(cost[2]), Effects: int(cost[3]), Took: time.Duration(cost[4]),
+		Err: entity.ErrorFromProto(out.Error),
+	}
+}
+
+// decodeReply sets the reply of a successful result.
+func decodeReply(r *entity.Result, m *entity.Method, out *pb.PeerOutcome) {
+	if r.Err != nil {
+		return
+	}
+	if r.Reply = m.NewReply(); r.Reply.(entity.Message).UnmarshalVT(out.Reply) != nil {
+		r.Reply, r.Err = nil, errLeaderReplyUnreadable
+	}
 }
 
 // A write is encoded as a kind byte and a length-prefixed key. Puts add a length-prefixed value, and range

@@ -46,10 +46,22 @@ var (
 		"other nodes are still copying or verifying the files on {name}; keep it running, and try again later")
 	errClusterNotUpgraded = entity.DefineError(entity.Unsupported, "cluster_not_upgraded",
 		"{method} is unavailable until all nodes of the cluster are upgraded")
-	errTooManyPeerConnections = entity.DefineError(entity.Overloaded, "too_many_peer_connections",
-		"the node has too many connections from other nodes")
 	errNotAClusterNode = entity.DefineError(entity.Denied, "not_a_cluster_node",
-		"only nodes of a Kith cluster can use this address")
+		"this key cannot make this request to the cluster; if it is a gateway's, its invitation may have been revoked")
+	errNodeRemoved = entity.DefineError(entity.Conflict, "node_removed",
+		"this node was removed from its cluster")
+	errStreamClosed = entity.DefineError(entity.Overloaded, "peer_stream_closed",
+		"the other node closed the stream")
+	errTooManyGateways = entity.DefineError(entity.TooLarge, "too_many_gateways",
+		"a cluster can have at most {limit} gateways")
+	errTooManyGatewayInvitations = entity.DefineError(entity.TooLarge, "too_many_gateway_invitations",
+		"the cluster already has {limit} gateway invitations; revoke one with kith cluster revoke")
+	errGatewayInvitationNotFound = entity.DefineError(entity.NotFound, "gateway_invitation_not_found",
+		"there is no gateway invitation with the ID {id}; list them with kith cluster status")
+	errFeedCannotResume = entity.DefineError(entity.Expired, "feed_cannot_resume",
+		"the node no longer has the log entries that the gateway missed")
+	errNotForGateways = entity.DefineError(entity.Denied, "not_for_gateways",
+		"a gateway can make only the requests of connected users")
 	errPeerRecovered = entity.DefineError(entity.Conflict, "peer_recovered",
 		"the node now belongs to a recovered copy of this cluster")
 	errClusterMismatch = entity.DefineError(entity.Conflict, "cluster_mismatch",
@@ -74,8 +86,6 @@ var (
 		"the node cannot send a snapshot, because its store is outdated or corrupted")
 	errInvalidPeerRequest = entity.DefineError(entity.Invalid, "invalid_peer_request",
 		"cannot decode the other node's request")
-	errPeerBadStatus = entity.DefineError(entity.Overloaded, "peer_bad_status",
-		"the other node responded with {status}")
 	errPeerFailed = entity.DefineError(entity.Internal, "peer_failed",
 		"the operation failed on another node: {detail}")
 )

@@ -3,14 +3,13 @@ package cluster
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
-	"net/http"
 	"os"
 	"strings"
 	"sync/atomic"
 	"time"
 
+	"kith/actors/cluster/clusterpb"
 	"kith/storage/objects"
 )
 
@@ -21,6 +20,7 @@ type Files struct {
 	objects.Store // the local object store
 	node          *Node
 	incoming      string      // staging directory for received objects, on the same disk as Store
+	uploads       Uploads     // set by Serve
 	repairPending atomic.Bool // repairIfMissing has scheduled a check
 }
 
@@ -39,45 +39,10 @@ func (n *Node) Files(own objects.Store, incoming string) (*Files, error) {
 	return &Files{Store: own, node: n, incoming: incoming}, os.RemoveAll(incoming)
 }
 
-// Serve registers the handlers for peers' object and upload requests.
+// Serve starts answering the other nodes' requests for objects and uploads.
 func (f *Files) Serve(uploads Uploads) {
-	handle := func(pattern string, do func(w http.ResponseWriter, r *http.Request, name string) error) {
-		f.node.routes.HandleFunc(pattern+"/{name...}", func(w http.ResponseWriter, r *http.Request) {
-			switch err := do(w, r, r.PathValue("name")); {
-			case errors.Is(err, objects.ErrNotFound) || errors.Is(err, os.ErrNotExist):
-				refuse(w, http.StatusNotFound, errPeerObjectNotFound)
-			case err != nil:
-				refuse(w, http.StatusServiceUnavailable, err)
-			}
-		})
-	}
-	handle("PUT /objects", func(_ http.ResponseWriter, r *http.Request, name string) error {
-		return f.storeCopy(r.Context(), objects.Object{Name: name, Bytes: int64(numberIn(r.URL.Query().Get("length")))}, r.Body)
-	})
-	handle("GET /objects", func(w http.ResponseWriter, r *http.Request, name string) error {
-		body, err := f.Store.Open(r.Context(), name, int64(numberIn(r.URL.Query().Get("offset"))), int64(numberIn(r.URL.Query().Get("length"))))
-		if err == nil {
-			send(w, body, r)
-		}
-		return err
-	})
-	handle("DELETE /objects", func(_ http.ResponseWriter, _ *http.Request, name string) error { return uploads.DeleteCopy(name) })
-	handle("GET /uploads", func(w http.ResponseWriter, r *http.Request, name string) error {
-		fileBytes := numberIn(r.URL.Query().Get("length"))
-		file, err := uploads.OpenUpload(name, fileBytes-numberIn(r.URL.Query().Get("padding")), int64(fileBytes))
-		if err == nil {
-			send(w, file, r)
-		}
-		return err
-	})
-}
-
-// send writes the requested number of bytes from body. If body is shorter, the peer gets a read error.
-func send(w http.ResponseWriter, body io.ReadCloser, r *http.Request) {
-	defer body.Close() //nolint:errcheck // Read-only.
-	length := r.URL.Query().Get("length")
-	w.Header().Set("Content-Length", length)
-	_, _ = io.CopyN(deadlineWriter{w}, body, int64(numberIn(length))) // The peer detects a truncated response.
+	f.uploads = uploads
+	f.node.files.Store(f)
 }
 
 // storeCopy stores an object as it was received from a peer. It verifies the object if its hash is known.
@@ -133,12 +98,9 @@ func (f *Files) Put(ctx context.Context, name, path string) error {
 		if err != nil {
 			return err
 		}
+		defer body.Close() //nolint:errcheck // Read-only.
 		defer p.whileAlive(sending, cancel)()
-		resp, err := g.transport.request(sending, p.address(), http.MethodPut, fmt.Sprintf("/objects/%s?length=%d", name, info.Size()), body)
-		if err != nil {
-			return err
-		}
-		return resp.Body.Close()
+		return g.putObject(sending, p, name, info.Size(), body)
 	})
 }
 
@@ -149,7 +111,7 @@ const referenceDelay = 2 * time.Second
 // notifyMissedObject asks p to sync its files if it missed an object. The peer then reports HasFiles as
 // false until the sync is complete.
 func (g *group) notifyMissedObject(p *peer) {
-	if p.alive() && p.missed.Swap(false) && sleep(p.ctx, referenceDelay) && g.call(p, fileSyncPath, struct{}{}, &struct{}{}) != nil {
+	if p.alive() && p.missed.Swap(false) && sleep(p.ctx, referenceDelay) && g.requestFileSync(p) != nil {
 		p.missed.Store(true)
 	}
 }
@@ -173,7 +135,7 @@ func (f *Files) Open(ctx context.Context, name string, offset, length int64) (io
 	if !errors.Is(err, objects.ErrNotFound) && !errors.Is(err, objects.ErrDamaged) || !f.node.Clustered() || strings.HasPrefix(name, "0/") { // Names under "0/" do not belong to a tenant.
 		return body, err
 	}
-	if body, err = f.fromOthers(ctx, fmt.Sprintf("/objects/%s?offset=%d&length=%d", name, offset, length)); err == nil {
+	if body, err = f.fromOthers(ctx, &clusterpb.GetObjectRequest{Name: name, Offset: offset, Length: length}); err == nil {
 		f.repairIfMissing(name, offset, length)
 	}
 	return body, err
@@ -195,18 +157,18 @@ func (f *Files) repairIfMissing(name string, offset, length int64) {
 	})
 }
 
-// fromOthers requests path from each peer in turn and returns the first successful response body.
-func (f *Files) fromOthers(ctx context.Context, path string) (first io.ReadCloser, err error) {
-	err = f.askOthers(ctx, path, func(body io.ReadCloser) error {
+// fromOthers requests an object from each peer in turn and returns the first successful response body.
+func (f *Files) fromOthers(ctx context.Context, req *clusterpb.GetObjectRequest) (first io.ReadCloser, err error) {
+	err = f.askOthers(ctx, req, func(body io.ReadCloser) error {
 		first = body
 		return nil
 	})
 	return first, err
 }
 
-// askOthers requests path from each peer in turn until take accepts a response body. It returns
+// askOthers requests an object from each peer in turn until take accepts a response body. It returns
 // objects.ErrNotFound only if a quorum lacks the object.
-func (f *Files) askOthers(ctx context.Context, path string, take func(io.ReadCloser) error) error {
+func (f *Files) askOthers(ctx context.Context, req *clusterpb.GetObjectRequest, take func(io.ReadCloser) error) error {
 	g := f.node.group.Load()
 	lacks, errs := map[uint64]bool{g.identity.ID: true}, []error{errors.New("the object is missing locally and cannot be fetched from other nodes")}
 	for _, p := range *g.peers.Load() {
@@ -215,14 +177,14 @@ func (f *Files) askOthers(ctx context.Context, path string, take func(io.ReadClo
 		}
 		reading, cancel := context.WithCancel(ctx)
 		p.whileAlive(reading, cancel)
-		resp, err := g.transport.request(reading, p.address(), http.MethodGet, path, nil)
+		body, err := g.getObject(reading, p, req)
 		if err == nil {
-			if err = take(cancelOnClose{resp.Body, cancel}); err == nil {
+			if err = take(cancelOnClose{body, cancel}); err == nil {
 				return nil
 			}
 		}
 		cancel()
-		if lacks[p.id] = statusOf(err) == http.StatusNotFound || errors.Is(err, objects.ErrCorrupt); !lacks[p.id] && resp != nil {
+		if lacks[p.id] = errors.Is(err, errPeerObjectNotFound) || errors.Is(err, objects.ErrCorrupt); !lacks[p.id] && body != nil {
 			errs = append(errs, err) // This peer has the object, so do not report it as missing.
 		}
 	}
@@ -233,13 +195,13 @@ func (f *Files) askOthers(ctx context.Context, path string, take func(io.ReadClo
 }
 
 type cancelOnClose struct {
-	io.ReadCloser
+	io.Reader
 	cancel func()
 }
 
 func (c cancelOnClose) Close() error {
-	defer c.cancel()
-	return c.ReadCloser.Close()
+	c.cancel()
+	return nil
 }
 
 // Fetch copies an object from a peer unless it is readable locally. It reports whether
@@ -257,7 +219,7 @@ func (f *Files) Fetch(ctx context.Context, o objects.Object) (fetched bool, err 
 
 // Replace overwrites the local copy of an object with a peer's copy that passes the hash check.
 func (f *Files) Replace(ctx context.Context, o objects.Object) error {
-	return f.askOthers(ctx, fmt.Sprintf("/objects/%s?length=%d", o.Name, o.StoredBytes()), func(body io.ReadCloser) error {
+	return f.askOthers(ctx, &clusterpb.GetObjectRequest{Name: o.Name, Length: o.StoredBytes()}, func(body io.ReadCloser) error {
 		return errors.Join(f.storeCopy(ctx, o, body), body.Close())
 	})
 }
@@ -273,7 +235,7 @@ func (f *Files) Upload(ctx context.Context, name string, length uint64, fileByte
 	if !f.node.Clustered() {
 		return nil, objects.ErrNotFound
 	}
-	return f.fromOthers(ctx, fmt.Sprintf("/uploads/%s?length=%d&padding=%d", name, fileBytes, uint64(fileBytes)-length))
+	return f.fromOthers(ctx, &clusterpb.GetObjectRequest{Name: name, Length: fileBytes, Upload: true, UploadValidBytes: length})
 }
 
 // DeleteCopies asks all peers to delete their copies of an object. Errors are ignored, because a peer that
@@ -286,9 +248,7 @@ func (f *Files) DeleteCopies(ctx context.Context, name string) {
 	for _, p := range *g.peers.Load() {
 		if p.alive() {
 			asking, cancel := context.WithTimeout(ctx, downTimeout)
-			if resp, err := g.transport.request(asking, p.address(), http.MethodDelete, "/objects/"+name, nil); err == nil {
-				_ = resp.Body.Close() // The body is empty.
-			}
+			_, _ = g.transport.client(p.address()).DeleteObject(asking, &clusterpb.DeleteObjectRequest{Name: name}) // See above.
 			cancel()
 		}
 	}

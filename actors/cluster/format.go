@@ -7,13 +7,11 @@ import (
 	"kith/storage"
 )
 
-// Nodes replicate rows, so all must have the same storage format and protocol. Each side checks the other:
-// the client reads the format from the server's certificate before it sends anything, and the
-// server reads it from a header, because a node with an invitation has no certificate yet.
-const formatField = "Kith-Format"
+// Nodes replicate rows, so all must have the same storage format and protocol. A client reads ownFormat from
+// the server's certificate, and sends nothing if it differs.
 
 // protocolVersion increases when nodes of two versions would misread each other's messages.
-const protocolVersion = 2
+const protocolVersion = 3
 
 var ownFormat = fmt.Sprintf("%d.%d", storage.FormatVersion, protocolVersion)
 

@@ -3,13 +3,9 @@ package cluster
 import (
 	"cmp"
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
-	"io"
-	"log"
 	"net"
-	"net/http"
 	"os"
 	"strings"
 	"sync"
@@ -17,6 +13,7 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+	"google.golang.org/grpc"
 
 	"kith/actors/cluster/raft"
 	"kith/actors/entity"
@@ -30,7 +27,7 @@ type group struct {
 	identity   *identity
 	started    time.Time
 	transport  *transport
-	server     *http.Server
+	server     *grpc.Server
 	listener   *peerListener
 	logStore   *storage.DB
 	entries    *raft.Log
@@ -52,6 +49,10 @@ type group struct {
 	comparison comparison
 	copies     atomic.Int64 // number of snapshots being sent
 	copied     atomic.Int64 // end of the last snapshot transfer, relative to started
+
+	localSeats presenceSet // this node's room occupants
+	gateways   gatewayPeers
+	feeds      feeds
 
 	lastContact          atomic.Int64 // last confirmed leader contact, relative to started
 	hadContact, isolated atomic.Bool  // has ever reached a leader; has had no contact for downTimeout
@@ -76,12 +77,8 @@ const (
 	// maxUnpublished limits the entries that have been applied but not yet published to sessions. At the
 	// limit, the apply loop blocks.
 	maxUnpublished = 64
-	// maxConnections limits authenticated inbound connections. Each peer uses up to three for streams,
-	// plus one per file transfer.
-	maxConnections = 256
-	// Descriptors estimates the file descriptors that a member needs for peer connections and the Raft
-	// log.
-	Descriptors = 2*maxConnections + maxUnauthenticated + logFiles
+	// Descriptors estimates the file descriptors that a member needs for its connections and the Raft log.
+	Descriptors = 2*maxNodeConnections + maxGatewayConnections + maxUnauthenticated + logFiles
 )
 
 // ownIdentity returns the identity of this node, or nil if it is a single server.
@@ -146,19 +143,14 @@ func (n *Node) startGroup(c *identity, found func(addr string) error) (g *group,
 	if err = g.startMember(found); err != nil {
 		return nil, errors.Join(err, listener.Close(), g.logStore.Close())
 	}
+	g.listener = newPeerListener(listener, g.roleOf)
+	g.server = g.newServer()
+	g.updateHeartbeat()
 	n.group.Store(g)
 	n.DB.CountFsyncsOf(g.logStore)
-	g.updateHeartbeat()
-	g.registerRoutes()
-	g.Sessions.WatchPresence(func(m entity.PresenceChange) { g.broadcast(gossip{presence: m}) })
+	g.watchLocalPresence()
 	g.syncPeers(g.machine.membership.Load())
-	g.listener = newPeerListener(listener)
-	g.server = &http.Server{
-		Handler: g, ReadHeaderTimeout: connectTimeout, IdleTimeout: 2 * time.Minute, ErrorLog: log.New(io.Discard, "", 0),
-		BaseContext: func(net.Listener) context.Context { return g.ctx }, ConnContext: withPeerConn, DisableGeneralOptionsHandler: true,
-	}
-	secure := tls.NewListener(g.listener, &tls.Config{MinVersion: tls.VersionTLS13, Certificates: g.transport.own, ClientAuth: tls.RequestClientCert})
-	g.spawn(func() { _ = g.server.Serve(secure) }) // Returns when stop closes the server.
+	g.spawn(func() { _ = g.server.Serve(g.listener) }) // Returns when stop stops the server.
 	g.spawn(func() { g.member.Run(g.ctx) })
 	g.spawn(func() { g.runHeartbeats(g.ctx) })
 	return g, nil
@@ -200,24 +192,11 @@ func (g *group) startMember(found func(addr string) error) (err error) {
 	return err
 }
 
-// registerRoutes registers the handlers for peer requests.
-func (g *group) registerRoutes() {
-	g.routes.HandleFunc(streamMethod+" /raft", g.readMessages)
-	g.routes.HandleFunc(streamMethod+" /notes", g.readGossip)
-	g.routes.HandleFunc(streamMethod+" /calls", g.readCalls)
-	g.routes.HandleFunc("GET /copy", g.sendSnapshot)
-	g.routes.Handle("POST "+probePath, jsonHandler(g.handleProbe))
-	g.routes.Handle("POST "+fileSyncPath, jsonHandler(g.handleFileSync))
-	g.routes.Handle("POST /standing", jsonHandler(func(*http.Request, struct{}) (raftState, error) {
-		return raftState{g.identity.ID, g.member.Status().Leader, g.entries.Last()}, nil
-	}))
-}
-
 // serve starts publishing applied entries to sessions. The caller must hold g.machine.mu.
 func (g *group) serve() {
 	g.machine.replica = g.Replica
 	_, applied, _ := readMembership(g.DB, g.identity.Cluster) // These rows were validated at startup.
-	c := &publisher{replica: g.Replica, router: &g.router, index: applied.Index}
+	c := &publisher{deliver: g.deliver, router: &g.router, index: applied.Index}
 	g.router.seen.Store(applied.Index)
 	g.spawn(func() {
 		for {
@@ -232,6 +211,12 @@ func (g *group) serve() {
 	})
 }
 
+// deliver publishes an entry to the subscribed gateways and the local sessions.
+func (g *group) deliver(index uint64, e *entry) {
+	g.feeds.each(func(s *subscription) { s.publish(index, e) })
+	g.Replica.Publish(&e.results)
+}
+
 func (g *group) begin() {
 	g.lastContact.Store(int64(time.Since(g.started)))
 	g.spawn(func() { g.runRoles(g.ctx) })
@@ -241,6 +226,7 @@ func (g *group) begin() {
 func (g *group) applied(index uint64, e *entry) {
 	if e.membership != nil {
 		g.syncPeers(e.membership)
+		g.listener.closeOutdated()
 	}
 	if e.compare != nil {
 		g.startChecksum(index, e.compare)
@@ -321,10 +307,10 @@ func (g *group) stop() error {
 	g.cancel()
 	g.runningMu.Unlock()
 	g.member.Stop()
-	err := g.server.Close()
+	g.server.Stop()
 	g.running.Wait()
 	g.transport.close()
-	return errors.Join(err, g.DB.Sync(), g.logStore.Close())
+	return errors.Join(g.DB.Sync(), g.logStore.Close())
 }
 
 // purgeWait is how long a purge waits for peers to apply the entries that it is about to remove.

@@ -3,11 +3,11 @@ package cluster
 import (
 	"context"
 	"errors"
-	"fmt"
-	"net/http"
+	"slices"
 	"sync"
 	"time"
 
+	"kith/actors/cluster/clusterpb"
 	"kith/actors/cluster/raft"
 	"kith/actors/entity"
 	"kith/actors/host"
@@ -73,6 +73,8 @@ func (g *group) lead(ctx context.Context, number uint64) {
 	g.term.Store(t)
 	g.attach(ctx, g.member.Status().Applied.Index, r)
 	g.standalone.Store(nil)
+	g.updateHeartbeat()
+	g.sendGatewayHeartbeats() // Shortens a failover by up to heartbeatInterval.
 	t.manageMembers()
 	g.router.detach()
 	g.term.Store(nil)
@@ -92,7 +94,7 @@ func (n *Node) commitFailed(err error) {
 func (g *group) attach(ctx context.Context, index uint64, l leaderConn) {
 	g.afterEntry(index, func() {
 		g.router.attach(l, func() bool { return ctx.Err() != nil })
-		g.Sessions.SignalsLost()
+		g.signalsLost()
 	})
 }
 
@@ -109,62 +111,106 @@ func (g *group) propose(term uint64, e *entry) error {
 	return err
 }
 
-// readCalls serves a follower's command stream. It first closes that follower's previous stream and waits
-// until every command from it has a result in the log. It then responds with the applied index, which the
-// follower must reach before it resends commands.
-func (g *group) readCalls(w http.ResponseWriter, r *http.Request) {
-	t, router := g.term.Load(), numberIn(r.URL.Query().Get("router"))
-	if t == nil || t.number != numberIn(r.URL.Query().Get("term")) {
-		refuse(w, http.StatusMisdirectedRequest, errNoLeader)
-		return
+// Commands implements clusterpb.ClusterServer. It first closes the sender's previous stream and waits until
+// every command from it has a result in the log. It then responds with the applied index, which the sender
+// must reach before it resends commands.
+func (s service) Commands(stream clusterpb.Cluster_CommandsServer) error {
+	first, err := stream.Recv()
+	if err != nil {
+		return err
+	}
+	t := s.term.Load()
+	if t == nil || t.number != first.Term {
+		return errNoLeader
 	}
 	ctx, cancel := context.WithCancel(t.ctx)
 	defer cancel()
-	defer context.AfterFunc(g.sender(r).ctx, cancel)()
-	in := t.proposer.takeOver(router, cancel)
-	for in == nil && r.Context().Err() == nil && sleep(ctx, time.Millisecond) {
-		in = t.proposer.takeOver(router, cancel)
+	fromGateway := senderOf(stream.Context()).role == roleGateway
+	if !fromGateway {
+		defer context.AfterFunc(s.sendingPeer(stream.Context()).ctx, cancel)()
+	}
+	in := t.proposer.takeOver(first.Router, cancel)
+	for in == nil && stream.Context().Err() == nil && sleep(ctx, time.Millisecond) {
+		in = t.proposer.takeOver(first.Router, cancel)
 	}
 	if in == nil {
-		refuse(w, http.StatusMisdirectedRequest, errNoLeader)
-		return
+		return errNoLeader
 	}
-	readStream(ctx, w, g.member.Status().Applied.Index, 0, func(frame []byte) error { return t.proposer.submitFrame(in, router, frame) })
-	t.proposer.leave(in)
+	if fromGateway {
+		in.decode = s.decodeGatewayCall
+	}
+	return s.serveUntil(ctx, func() error {
+		defer t.proposer.leave(in)
+		if err := stream.Send(&clusterpb.CommandsAccepted{Index: s.member.Status().Applied.Index}); err != nil {
+			return err
+		}
+		return receiveAll(stream.Recv, func(b *clusterpb.CommandBatch) error {
+			for _, c := range b.Commands {
+				t.proposer.submit(in, first.Router, c)
+			}
+			return nil
+		})
+	})
 }
 
 // follow maintains a command stream to the leader until ctx is done.
 func (g *group) follow(ctx context.Context, s raft.Status) {
 	for ctx.Err() == nil {
 		if p := g.peer(s.Leader); p != nil {
-			g.sendCalls(ctx, p, s.Term)
+			sendCommands(ctx, g.transport.client(p.address()), s.Term, &g.router, g.attach)
 		}
 		sleep(ctx, pollInterval) // A new leader may not be accepting streams yet.
 	}
 }
 
-// remoteLeader implements leaderConn for a leader on another node.
-type remoteLeader struct{ *sendQueue[callFrame] }
-
-func (r remoteLeader) send(call *entity.Call, t host.CallID, seen uint64) {
-	r.add(callFrame{call, t.Number, seen}, 1)
+// command is a call on its way to the leader.
+type command struct {
+	call         *entity.Call
+	number, seen uint64
 }
 
-func (g *group) sendCalls(ctx context.Context, leader *peer, term uint64) {
-	ctx, cancel := context.WithCancel(ctx)
-	defer g.router.detach()
-	defer cancel()
-	conn, header, err := g.transport.openStream(ctx, leader.address(), fmt.Sprintf("/calls?term=%d&router=%d", term, g.router.id), downTimeout)
-	if err != nil {
-		return // checkLeaderContact detects persistent failures.
+func (c command) proto() (*clusterpb.Command, error) {
+	call, err := c.call.Marshal()
+	return &clusterpb.Command{Number: c.number, Seen: c.seen, Call: call}, err
+}
+
+// remoteLeader implements leaderConn for a leader in another process.
+type remoteLeader struct{ *sendQueue[command] }
+
+func (r remoteLeader) send(call *entity.Call, id host.CallID, seen uint64) {
+	r.add(command{call, id.Number, seen}, 1)
+}
+
+// maxBatchCommands keeps a batch of the largest requests below maxMessageBytes.
+const maxBatchCommands = 128
+
+// sendCommands streams a router's commands to the leader of a term, until ctx is done or the stream fails.
+// attach must attach the router once the given log index is published. Errors are ignored, because the
+// caller retries, and detects a persistent failure by the router's state.
+func sendCommands(ctx context.Context, leader clusterpb.ClusterClient, term uint64, r *router, attach func(context.Context, uint64, leaderConn)) {
+	ctx, end := context.WithCancelCause(ctx)
+	defer r.detach()
+	defer end(nil)
+	var accepted clusterpb.CommandsAccepted
+	stream, err := leader.Commands(ctx)
+	if err != nil || stream.Send(&clusterpb.CommandBatch{Router: r.id, Term: term}) != nil || awaitAccepted(stream, &accepted, downTimeout, end) != nil {
+		return
 	}
-	l := remoteLeader{newSendQueue[callFrame](maxPendingCalls)}
+	l := remoteLeader{newSendQueue[command](maxPendingCalls)}
 	l.reset(true)
-	g.attach(ctx, numberIn(header.Get(indexField)), l)
-	_ = l.writeTo(ctx, conn, func(b []byte, all []callFrame) (_ []byte, err error) { // The caller reconnects on error.
-		for i := 0; i < len(all) && err == nil; i++ {
-			b, err = appendFrame(b, all[i].appendTo)
+	attach(ctx, accepted.Index, l)
+	_ = l.drain(ctx, func(all []command) (err error) { // The caller reconnects.
+		for some := range slices.Chunk(all, maxBatchCommands) {
+			batch := &clusterpb.CommandBatch{Commands: make([]*clusterpb.Command, len(some))}
+			for i, c := range some {
+				if batch.Commands[i], err = c.proto(); err != nil {
+					return err
+				}
+			}
+			if err := stream.Send(batch); err != nil {
+				return err
+			}
 		}
-		return b, err
+		return nil
 	})
 }

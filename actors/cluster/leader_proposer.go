@@ -1,9 +1,9 @@
 package cluster
 
 import (
-	"encoding/binary"
 	"sync"
 
+	"kith/actors/cluster/clusterpb"
 	"kith/actors/entity"
 	"kith/actors/host"
 )
@@ -25,10 +25,12 @@ type proposer struct {
 	streams map[uint64]*callStream
 }
 
-// callStream tracks the unanswered commands from another node's router.
+// callStream tracks the unanswered commands from the router of another node or a gateway.
 type callStream struct {
 	open int    // submitted commands that have no result in the log yet
 	end  func() // closes the stream without blocking; nil once it is closed
+
+	decode func([]byte) (*entity.Call, *entity.Error) // set before the first command
 }
 
 // Append implements host.ReplicatedLog.
@@ -73,41 +75,37 @@ func (r *proposer) takeOver(router uint64, end func()) *callStream {
 	case earlier != nil && earlier.open > 0:
 		return nil
 	}
-	r.streams[router] = &callStream{end: end}
+	r.streams[router] = &callStream{end: end, decode: r.decodeNodeCall}
 	return r.streams[router]
 }
 
-// leave marks a stream as closed. Call it after the last frame.
+// leave marks a stream as closed. Call it after the last command.
 func (r *proposer) leave(in *callStream) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	in.end = nil
 }
 
-// callFrame is a frame of the command stream: number(8) seen(8) call.
-type callFrame struct {
-	call         *entity.Call
-	number, seen uint64
-}
-
-func (t callFrame) appendTo(b []byte) ([]byte, error) {
-	call, err := t.call.Marshal()
-	return append(binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(b, t.number), t.seen), call...), err
-}
-
-// submitFrame decodes a callFrame and submits its command.
-func (r *proposer) submitFrame(in *callStream, router uint64, frame []byte) error {
-	if len(frame) < 16 {
-		return errMalformed
-	}
+// submit decodes a command of a stream and submits it.
+func (r *proposer) submit(in *callStream, router uint64, c *clusterpb.Command) {
 	r.mu.Lock()
 	in.open++
 	r.mu.Unlock()
-	callID := host.CallID{Router: router, Number: binary.BigEndian.Uint64(frame)}
-	if call, err := r.registry.UnmarshalCall(frame[16:]); err != nil {
-		r.runner.Refuse(callID, errLeaderNotUpgraded)
-	} else {
-		r.send(call, callID, binary.BigEndian.Uint64(frame[8:]))
+	callID := host.CallID{Router: router, Number: c.Number}
+	switch call, refused := in.decode(c.Call); {
+	case refused != nil:
+		r.runner.Refuse(callID, refused)
+	case call.Method.ReadOnly():
+		r.runner.Refuse(callID, errInvalidPeerRequest)
+	default:
+		r.send(call, callID, c.Seen)
 	}
-	return nil
+}
+
+func (r *proposer) decodeNodeCall(data []byte) (*entity.Call, *entity.Error) {
+	call, err := r.registry.UnmarshalCall(data)
+	if err != nil {
+		return nil, errLeaderNotUpgraded
+	}
+	return call, nil
 }

@@ -21,6 +21,7 @@ type membership struct {
 	Members     []member           `json:"members"`
 	Removed     []uint64           `json:"removed,omitempty"` // IDs of the last maxRemoved removed members
 	Invitations []invitationRecord `json:"invitations,omitempty"`
+	GatewayKeys []gatewayKey       `json:"gateway_keys,omitempty"`
 }
 
 // member describes one node. Its ID is tied to the data directory: a node that restarts with an empty
@@ -80,7 +81,10 @@ func (r *membership) text() []byte {
 }
 
 func (r *membership) clone() *membership {
-	return &membership{r.Cluster, r.Replaces, r.Contract, r.Region, slices.Clone(r.Members), slices.Clone(r.Removed), slices.Clone(r.Invitations)}
+	next := *r
+	next.Members, next.Removed = slices.Clone(r.Members), slices.Clone(r.Removed)
+	next.Invitations, next.GatewayKeys = slices.Clone(r.Invitations), slices.Clone(r.GatewayKeys)
+	return &next
 }
 
 // find returns the first matching member, or nil.

@@ -12,49 +12,56 @@ import (
 	"io/fs"
 	"log/slog"
 	"net"
-	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
+	"kith/actors/cluster/clusterpb"
 	"kith/actors/cluster/raft"
 	"kith/actors/entity"
 	"kith/storage"
 	"kith/storage/keyfile"
 )
 
-// invitation allows one node to join within an hour. Its text form is invitationPrefix followed by the
-// base64 encoding of pin(32) secret(16) address crc(1).
+// An invitation lets a process connect to a cluster. Its text form is a prefix followed by the base64
+// encoding of pin(32) secret addresses crc(1).
 type invitation struct {
-	pin    [sha256.Size]byte // hash of the cluster's public key, verified before the secret is sent
+	pin    keyPin // of the cluster key; verified before the secret is used
 	secret []byte
-	addr   string
+	addrs  []string
 }
 
-const (
-	invitationPrefix = "kith-invitation-"
-	invitationTTL    = time.Hour
-	secretBytes      = 16
+// invitationKind distinguishes the invitations of nodes and gateways.
+type invitationKind struct {
+	prefix      string
+	secretBytes int
+}
 
-	joinPath     = "/join"
-	maxJoinBytes = 4 << 10
+var (
+	// A node's invitation admits one node within invitationTTL.
+	nodeInvitation = invitationKind{"kith-invitation-", 16}
+	// The secret of a gateway's invitation is the seed of a gateway key.
+	gatewayInvitation = invitationKind{"kith-gateway-", ed25519.SeedSize}
 )
 
-func isInvitation(text string) bool { return strings.HasPrefix(text, invitationPrefix) }
+const invitationTTL = time.Hour
 
-func (i invitation) String() string {
-	b := slices.Concat(i.pin[:], i.secret, []byte(i.addr))
-	return invitationPrefix + base64.RawURLEncoding.EncodeToString(append(b, byte(crc32.ChecksumIEEE(b))))
+func (k invitationKind) matches(text string) bool { return strings.HasPrefix(text, k.prefix) }
+
+func (k invitationKind) format(i invitation) string {
+	b := slices.Concat(i.pin[:], i.secret, []byte(strings.Join(i.addrs, ",")))
+	return k.prefix + base64.RawURLEncoding.EncodeToString(append(b, byte(crc32.ChecksumIEEE(b))))
 }
 
-func parseInvitation(text string) (i invitation, err error) {
-	b, err := base64.RawURLEncoding.DecodeString(strings.TrimPrefix(text, invitationPrefix))
-	if end := len(b) - 1; err == nil && end > sha256.Size+secretBytes && b[end] == byte(crc32.ChecksumIEEE(b[:end])) {
-		return invitation{[sha256.Size]byte(b), b[sha256.Size:][:secretBytes], string(b[sha256.Size+secretBytes : end])}, nil
+func (k invitationKind) parse(text string) (invitation, error) {
+	b, err := base64.RawURLEncoding.DecodeString(strings.TrimPrefix(text, k.prefix))
+	addrs, end := sha256.Size+k.secretBytes, len(b)-1
+	if err != nil || end <= addrs || b[end] != byte(crc32.ChecksumIEEE(b[:end])) {
+		return invitation{}, errors.New("cluster.join: the invitation is incomplete or mistyped; copy it again")
 	}
-	return i, errors.New("cluster.join: the invitation is incomplete or mistyped; copy it again")
+	return invitation{keyPin(b), b[sha256.Size:addrs], strings.Split(string(b[addrs:end]), ",")}, nil
 }
 
 // Invite returns an invitation for one node. A single server first becomes a one-node cluster, using the
@@ -64,10 +71,10 @@ func (n *Node) Invite(listen string) (string, error) {
 		return "", err
 	}
 	g := n.group.Load()
-	i := invitation{g.transport.pin, random(secretBytes), g.transport.addr}
+	i := invitation{g.transport.pin, random(nodeInvitation.secretBytes), []string{g.transport.addr}}
 	hash := sha256.Sum256(i.secret)
 	_, err := n.rpcs.invite(invitationRecord{Hash: hash[:], Until: n.Now().Add(invitationTTL).UTC()})
-	return i.String(), err
+	return nodeInvitation.format(i), err
 }
 
 // bootstrap turns a single server into a one-node cluster without pausing commits. Commits that bypass the
@@ -114,43 +121,30 @@ func bootstrapStore(db *storage.DB, first member, replaces uint64) error {
 	return db.Commit([]entity.Write{entity.ClusterRow(membershipRow, r.text()), appliedWrite(raft.First)})
 }
 
-// joinRequest is a node's request to join the cluster.
-type joinRequest struct {
-	ID       uint64
-	Name     string
-	Addr     string
-	Contract uint32
-	Region   string
-	Secret   []byte // from the invitation
-	HasKey   bool   // the sender has the cluster key; set by the receiver
+// admission is a join request that a node has forwarded to the leader.
+type admission struct {
+	*clusterpb.JoinRequest
+	HasKey bool // the sender has the cluster key
 }
 
-// joinResponse holds the data that a new member needs besides the store.
-type joinResponse struct {
-	Cluster uint64
-	Key     []byte
-	Addrs   []string
-	Files   map[string][]byte // keyed by path relative to the data directory
-}
-
-// handleJoin asks the leader to admit a node, and returns the cluster key, peer addresses and shared
-// files.
-func (g *group) handleJoin(r *http.Request, a joinRequest) (joinResponse, error) {
-	if a.HasKey = g.transport.isMember(r.TLS); !a.HasKey {
+// Join implements clusterpb.ClusterServer.
+func (s service) Join(ctx context.Context, req *clusterpb.JoinRequest) (*clusterpb.JoinResponse, error) {
+	g, a := s.group, admission{req, senderOf(ctx).role == roleNode}
+	if !a.HasKey {
 		select {
 		case g.listener.joins <- struct{}{}:
 			defer func() { <-g.listener.joins }()
 		default:
-			return joinResponse{}, errTooManyJoiningNodes
+			return nil, errTooManyJoiningNodes
 		}
 	}
 	if _, err := g.rpcs.admit(a); err != nil {
-		return joinResponse{}, err
+		return nil, err
 	}
-	given := joinResponse{Cluster: g.identity.Cluster, Key: g.identity.Key, Addrs: []string{g.transport.addr}}
+	given := &clusterpb.JoinResponse{Cluster: g.identity.Cluster, Key: g.identity.Key, Addresses: []string{g.transport.addr}}
 	for _, p := range *g.peers.Load() {
-		if p.id != a.ID {
-			given.Addrs = append(given.Addrs, *p.addr.Load())
+		if p.id != a.Id {
+			given.Addresses = append(given.Addresses, *p.addr.Load())
 		}
 	}
 	err := g.CatchUp()
@@ -202,6 +196,9 @@ func (f Folders) writeShared(files map[string][]byte) error {
 // Prepare joins the configured cluster if the data directory is empty, and fetches a snapshot if the node
 // needs one. It retries until ctx is done. Call it before opening the store.
 func Prepare(ctx context.Context, s Settings, f Folders, log *slog.Logger) error {
+	if s.isGateway() {
+		return errors.New("cluster.join is a gateway's invitation; start this process with kith gateway")
+	}
 	c, err := f.readIdentity()
 	hasStore, storeErr := storage.IsStore(f.Store)
 	switch err = errors.Join(err, storeErr, f.checkFormat(), c.checkSettings(s, f)); {
@@ -268,7 +265,7 @@ func join(ctx context.Context, s Settings, f Folders, c *identity, log *slog.Log
 	if err != nil {
 		return nil, err
 	}
-	a := joinRequest{ID: c.ID, Name: s.name(), Addr: cmp.Or(s.Advertise, c.Listen), Contract: entity.Contract, Region: s.Region, Secret: secret}
+	a := &clusterpb.JoinRequest{Id: c.ID, Name: s.name(), Address: cmp.Or(s.Advertise, c.Listen), Contract: entity.Contract, Region: s.Region, Secret: secret}
 	given, err := requestJoin(ctx, l, addrs, a, s.isFounder(), log)
 	if err != nil {
 		return nil, err
@@ -283,7 +280,7 @@ func join(ctx context.Context, s Settings, f Folders, c *identity, log *slog.Log
 	if err != nil {
 		return nil, err
 	}
-	c.Cluster, c.Key, c.Fetch = given.Cluster, given.Key, given.Addrs
+	c.Cluster, c.Key, c.Fetch = given.Cluster, given.Key, given.Addresses
 	if err := errors.Join(db.Close(), f.writeIdentity(c)); err != nil {
 		return nil, err
 	}
@@ -304,9 +301,9 @@ func freeAddress(addr string) (string, error) {
 }
 
 func joinTransport(s Settings) (l *transport, addrs []string, secret []byte, err error) {
-	if slices.ContainsFunc(s.Join, isInvitation) {
-		i, err := parseInvitation(s.Join[0])
-		return pinnedTransport(i.pin), []string{i.addr}, i.secret, err
+	if slices.ContainsFunc(s.Join, nodeInvitation.matches) {
+		i, err := nodeInvitation.parse(s.Join[0])
+		return &transport{pin: i.pin}, i.addrs, i.secret, err
 	}
 	key, err := newKey(s.SecretFile)
 	if err == nil {
@@ -321,22 +318,22 @@ const nameConflictTimeout = 2 * downTimeout
 
 // requestJoin retries until a node accepts or rejects the request. If founds is true and no node responds
 // within bootstrapDelay, it returns nil, nil.
-func requestJoin(ctx context.Context, l *transport, addrs []string, a joinRequest, founds bool, log *slog.Logger) (*joinResponse, error) {
+func requestJoin(ctx context.Context, l *transport, addrs []string, a *clusterpb.JoinRequest, founds bool, log *slog.Logger) (*clusterpb.JoinResponse, error) {
 	for began, said := time.Now(), false; ; said = true {
 		var last error
 		for _, addr := range addrs {
-			given := &joinResponse{}
+			var given *clusterpb.JoinResponse
 			asking, cancel := context.WithTimeout(ctx, rpcTimeout)
-			last = l.call(asking, address{addr: addr}, joinPath, a, given)
+			given, last = l.client(address{addr: addr}).Join(asking, a)
 			cancel()
 			if last == nil {
 				return given, nil
 			}
 			switch code := entity.Public(last).Code; {
-			case errors.Is(last, errWrongKey), errors.Is(last, errStorageFormatMismatch), statusOf(last) != 0 && !code.Temporary() && code != entity.Unknown,
+			case errors.Is(last, errWrongKey), errors.Is(last, errStorageFormatMismatch), isRemote(last) && !code.Temporary() && code != entity.Unknown,
 				code == entity.Exhausted && time.Since(began) > nameConflictTimeout:
 				return nil, fmt.Errorf("join the cluster at %s: %w", addr, last)
-			case statusOf(last) != 0:
+			case isRemote(last):
 				founds = false
 			}
 		}

@@ -64,6 +64,9 @@ func (t *term) updateMembership() error {
 			fit = append(fit, m)
 		}
 	}
+	for _, h := range t.gatewayHeartbeats() {
+		contract = min(contract, h.Contract)
+	}
 	next.Contract, next.Region = max(now.Contract, contract), t.Settings.Region
 	// Promote a learner only if an odd number of voters can be reached. Two voters are less available than
 	// one, because losing either loses the quorum.
@@ -109,23 +112,23 @@ func (t *term) invite(i invitationRecord) (none struct{}, err error) {
 }
 
 // admit adds a node as a learner. If a member with the same name is down, the new node replaces it.
-func (t *term) admit(a joinRequest) (none struct{}, err error) {
+func (t *term) admit(a admission) (none struct{}, err error) {
 	t.changeMu.Lock()
 	defer t.changeMu.Unlock()
 	next := t.machine.membership.Load().clone()
 	if !a.HasKey {
 		hash := sha256.Sum256(a.Secret)
 		i := slices.IndexFunc(next.Invitations, func(i invitationRecord) bool { return bytes.Equal(i.Hash, hash[:]) })
-		if i < 0 || t.Now().After(next.Invitations[i].Until) || next.Invitations[i].UsedBy != 0 && next.Invitations[i].UsedBy != a.ID {
+		if i < 0 || t.Now().After(next.Invitations[i].Until) || next.Invitations[i].UsedBy != 0 && next.Invitations[i].UsedBy != a.Id {
 			return none, errClusterInvitationExpired
 		}
-		next.Invitations[i].UsedBy = a.ID
+		next.Invitations[i].UsedBy = a.Id
 	}
 	namesake := next.byName(a.Name)
 	switch {
-	case next.byID(a.ID) != nil:
+	case next.byID(a.Id) != nil:
 		return none, nil
-	case a.ID == 0 || a.ID>>63 != 0 || !validName.MatchString(a.Name) || checkAddresses(a.Addr, "") != nil || slices.Contains(next.Removed, a.ID):
+	case a.Id == 0 || a.Id>>63 != 0 || !validName.MatchString(a.Name) || checkAddresses(a.Address, "") != nil || slices.Contains(next.Removed, a.Id):
 		return none, errNodeCannotJoin
 	case a.Contract < next.Contract:
 		return none, errNodeVersionTooOld
@@ -144,9 +147,9 @@ func (t *term) admit(a joinRequest) (none struct{}, err error) {
 		return none, errTooManyNodes.With(maxMembers)
 	}
 	next.Region = a.Region
-	next.Members = append(next.Members, member{ID: a.ID, Name: a.Name, Addr: a.Addr})
-	t.Log.Info("adding node", "node", a.Name, "address", a.Addr)
-	return none, t.change(a.ID, raft.Learner, next)
+	next.Members = append(next.Members, member{ID: a.Id, Name: a.Name, Addr: a.Address})
+	t.Log.Info("adding node", "node", a.Name, "address", a.Address)
+	return none, t.change(a.Id, raft.Learner, next)
 }
 
 func (g *group) memberByName(name string) (*member, error) {

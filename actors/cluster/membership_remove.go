@@ -2,13 +2,12 @@ package cluster
 
 import (
 	"context"
-	"net/http"
 	"slices"
 	"sync"
 	"time"
 
+	"kith/actors/cluster/clusterpb"
 	"kith/actors/cluster/raft"
-	"kith/actors/entity"
 )
 
 func (t *term) remove(name string) (none struct{}, err error) {
@@ -45,12 +44,9 @@ type fileSync struct {
 	entry uint64
 }
 
-const (
-	fileSyncPath = "/stock"
-	// fileSyncTimeout is how long a removal waits for a file sync. The sync continues after a timeout, so
-	// a retry does not start over.
-	fileSyncTimeout = 20 * time.Second
-)
+// fileSyncTimeout is how long a removal waits for a file sync. The sync continues after a timeout, so a
+// retry does not start over.
+const fileSyncTimeout = 20 * time.Second
 
 // drainFiles waits until a quorum of the remaining voters has every file, and returns the membership that
 // it checked. A file is only guaranteed to be on a quorum, so without this step two removals could lose
@@ -78,7 +74,7 @@ func (t *term) drainFiles(name string) (*membership, error) {
 		if !needsLook(p.id) {
 			return nil
 		}
-		return t.call(p, fileSyncPath, struct{}{}, &struct{}{})
+		return t.requestFileSync(p)
 	})
 	for end := time.Now().Add(fileSyncTimeout); now.without(m.ID).quorumMargin(has) < 0; {
 		if !sleep(t.ctx, heartbeatInterval) {
@@ -91,10 +87,17 @@ func (t *term) drainFiles(name string) (*membership, error) {
 	return now, nil
 }
 
-// handleFileSync starts a file sync at the request of a peer's drainFiles or notifyMissedObject.
-func (g *group) handleFileSync(*http.Request, struct{}) (none struct{}, err error) {
-	g.OnReconnect()
-	return none, nil
+func (g *group) requestFileSync(p *peer) error {
+	ctx, cancel := context.WithTimeout(p.ctx, rpcTimeout)
+	defer cancel()
+	_, err := g.transport.client(p.address()).SyncFiles(ctx, &clusterpb.Empty{})
+	return err
+}
+
+// SyncFiles implements clusterpb.ClusterServer.
+func (s service) SyncFiles(context.Context, *clusterpb.Empty) (*clusterpb.Empty, error) {
+	s.OnReconnect()
+	return &clusterpb.Empty{}, nil
 }
 
 // probeMembers contacts the given members and returns a predicate that is true for members that are
@@ -107,7 +110,7 @@ func (g *group) probeMembers(ids []uint64) (present func(id uint64) bool) {
 	answered := make([]bool, len(ids))
 	for i, id := range ids {
 		if p := g.peer(id); p != nil && p.alive() {
-			asking.Go(func() { answered[i] = g.transport.call(ctx, p.address(), probePath, struct{}{}, &struct{}{}) == nil }) // Exits when ctx is done.
+			asking.Go(func() { answered[i] = g.isRunning(ctx, p.address()) }) // Exits when ctx is done.
 		} else if id == g.identity.ID {
 			answered[i] = g.stays()
 		}
@@ -116,14 +119,16 @@ func (g *group) probeMembers(ids []uint64) (present func(id uint64) bool) {
 	return func(id uint64) bool { i := slices.Index(ids, id); return i >= 0 && answered[i] }
 }
 
-const probePath = "/present"
-
 func (g *group) stays() bool { return !g.leaving.Load() && !g.failed.Load() }
 
-// handleProbe responds to a peer's probeMembers.
-func (g *group) handleProbe(*http.Request, struct{}) (none struct{}, err error) {
-	if !g.stays() {
-		return none, entity.ErrServerStopping
-	}
-	return none, nil
+// isRunning reports whether a node answers and is not shutting down.
+func (g *group) isRunning(ctx context.Context, at address) bool {
+	state, err := g.transport.client(at).Probe(ctx, &clusterpb.Empty{})
+	return err == nil && !state.Stopping
+}
+
+// Probe implements clusterpb.ClusterServer.
+func (s service) Probe(context.Context, *clusterpb.Empty) (*clusterpb.ProbeResponse, error) {
+	last := s.entries.Last()
+	return &clusterpb.ProbeResponse{Leader: s.member.Status().Leader, LastIndex: last.Index, LastTerm: last.Term, Stopping: !s.stays()}, nil
 }

@@ -5,7 +5,7 @@ import (
 	"crypto/sha256"
 	"errors"
 	"log/slog"
-	"net/http"
+	"net"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -14,6 +14,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/host"
+	"kith/actors/tenancy"
 	"kith/storage"
 )
 
@@ -25,7 +26,7 @@ type Config struct {
 	Version  string
 	Sessions Sessions
 
-	// The next three callbacks are called only in a cluster, and only after Begin.
+	// The next five callbacks are called only in a cluster, and only after Begin.
 
 	// OnLead is called when this node becomes the leader, before it accepts commands. ctx is canceled when
 	// the node loses leadership.
@@ -34,6 +35,10 @@ type Config struct {
 	OnStepDown func()
 	// Describe returns the server details to include in heartbeats.
 	Describe func() NodeInfo
+	// ExportTenant encodes the settings with which a gateway admits a tenant's clients.
+	ExportTenant func(*tenancy.Tenant) ([]byte, error)
+	// ServeHTTP passes a gateway's HTTP connection to the API server. It may block until ctx is done.
+	ServeHTTP func(ctx context.Context, conn net.Conn) error
 
 	// The remaining callbacks may be called at any time, and must not block.
 
@@ -53,8 +58,9 @@ type Node struct {
 	Log      *slog.Logger
 	Registry *entity.Registry
 
-	clock      host.Clock // the local machine's clock
-	routes     *http.ServeMux
+	clock      host.Clock                // the local machine's clock
+	procedures sync.Map                  // from name to procedure
+	files      atomic.Pointer[Files]     // nil until Files.Serve
 	standalone atomic.Pointer[host.Host] // nil once commands go through Raft
 	host       atomic.Pointer[host.Host] // nil on a follower
 	group      atomic.Pointer[group]     // nil on a single server
@@ -68,7 +74,7 @@ type Node struct {
 
 // New returns an idle Node. Call Open and then Begin to start it.
 func New(cfg Config, registry *entity.Registry, log *slog.Logger) *Node {
-	n := &Node{Config: cfg, Registry: registry, Log: log, routes: http.NewServeMux()}
+	n := &Node{Config: cfg, Registry: registry, Log: log}
 	n.rpcs.register(n)
 	return n
 }
@@ -132,6 +138,9 @@ func (n *Node) Begin() error {
 		return err
 	}
 }
+
+// Name returns the node's name in the cluster's status.
+func (n *Node) Name() string { return n.Settings.name() }
 
 // Clustered reports whether the node is a member of a cluster.
 func (n *Node) Clustered() bool { return n.group.Load() != nil }

@@ -4,46 +4,33 @@ import (
 	"context"
 	"errors"
 	"maps"
-	"net/http"
 	"slices"
-	"strconv"
-	"sync"
 	"sync/atomic"
 	"time"
 
 	"google.golang.org/protobuf/proto"
 
+	"kith/actors/cluster/clusterpb"
 	"kith/actors/cluster/raft"
-	"kith/actors/entity"
 )
 
 // peer holds the state of another node, including the Raft and gossip streams to it.
 type peer struct {
+	reporter
 	id       uint64
 	addr     atomic.Pointer[string]
 	listed   atomic.Pointer[string] // address in the latest membership; nil if never listed
 	messages *sendQueue[*raft.Message]
-	gossip   *sendQueue[gossip]
+	gossip   messageQueue
 	ctx      context.Context // canceled when the peer is removed
 	remove   context.CancelFunc
 
-	since         time.Time                         // when this node learned of the peer
-	lastHeartbeat atomic.Pointer[receivedHeartbeat] // nil until the first heartbeat
-	failure       atomic.Pointer[error]             // last error of the Raft stream; nil while connected
-	missed        atomic.Bool                       // the peer missed an object and has not been notified yet
-
-	reading sync.Mutex // held while reading the gossip stream; guards the fields below
-	present map[entity.PresenceChange]uint64
-	stream  uint64 // gossip stream generation; present stores the generation that last reported each user
-	reader  atomic.Pointer[context.CancelFunc]
+	failure atomic.Pointer[error] // last error of the Raft stream; nil while connected
+	missed  atomic.Bool           // the peer missed an object and has not been notified yet
 }
 
-const (
-	// redialAfter is the delay between attempts to open a stream.
-	redialAfter = 200 * time.Millisecond
-	// maxWaitingBytes limits each stream's send queue. It is twice Raft's limit on in-flight bytes.
-	maxWaitingBytes = 32 << 20
-)
+// maxWaitingBytes limits each stream's send queue. It is twice Raft's limit on in-flight bytes.
+const maxWaitingBytes = 32 << 20
 
 // IsRemoved reports whether err means that the node is permanently out of its cluster (ErrRemoved or
 // ErrAbandoned).
@@ -75,17 +62,19 @@ func (g *group) ensurePeer(id uint64, addr string) *peer {
 	if p := g.peer(id); p != nil {
 		return p
 	}
-	p := &peer{
-		id: id, since: time.Now(), present: map[entity.PresenceChange]uint64{},
-		messages: newSendQueue[*raft.Message](maxWaitingBytes), gossip: newSendQueue[gossip](maxWaitingBytes),
-	}
+	p := &peer{id: id, messages: newSendQueue[*raft.Message](maxWaitingBytes), gossip: newMessageQueue(maxWaitingBytes)}
+	p.since = time.Now()
 	p.addr.Store(&addr)
 	p.ctx, p.remove = context.WithCancel(g.ctx)
 	all := maps.Clone(*g.peers.Load())
 	all[id] = p
 	g.peers.Store(&all)
-	g.spawn(func() { redial(p.ctx, func(ctx context.Context) { g.sendMessages(ctx, p) }) })
-	g.spawn(func() { redial(p.ctx, func(ctx context.Context) { g.sendGossip(ctx, p) }) })
+	g.spawn(func() {
+		redial(p.ctx, func(ctx context.Context, end context.CancelCauseFunc) { g.sendMessages(ctx, end, p) })
+	})
+	g.spawn(func() {
+		redial(p.ctx, func(ctx context.Context, end context.CancelCauseFunc) { g.sendGossip(ctx, end, p) })
+	})
 	g.spawn(func() {
 		for sleep(p.ctx, time.Second) {
 			g.rediscover(p)
@@ -109,7 +98,7 @@ func (g *group) syncPeers(r *membership) {
 		if p := all[id]; p != nil {
 			delete(all, id)
 			p.remove()
-			g.spawn(func() { g.clearPresence(p, true) })
+			g.clearPresence(&p.reporter)
 		}
 	}
 	if g.peers.Store(&all); slices.Contains(r.Removed, g.identity.ID) {
@@ -129,34 +118,14 @@ func (p *peer) listedAt(addr string) {
 // nodes to find each other after all their addresses have changed.
 func (g *group) rediscover(p *peer) {
 	for _, addr := range g.Settings.Join {
-		if p.alive() || isInvitation(addr) || addr == g.transport.addr || addr == *p.addr.Load() {
+		if p.alive() || nodeInvitation.matches(addr) || addr == g.transport.addr || addr == *p.addr.Load() {
 			continue
 		}
 		ctx, cancel := context.WithTimeout(p.ctx, connectTimeout)
-		if g.transport.call(ctx, address{p.id, addr}, probePath, struct{}{}, &struct{}{}) == nil {
+		if g.isRunning(ctx, address{p.id, addr}) {
 			p.addr.Store(&addr)
 		}
 		cancel()
-	}
-}
-
-// redial reruns stream whenever it returns, until ctx is done.
-func redial(ctx context.Context, stream func(context.Context)) {
-	for ctx.Err() == nil {
-		one, cancel := context.WithCancel(ctx)
-		stream(one)
-		cancel()
-		sleep(ctx, redialAfter)
-	}
-}
-
-// sleep waits for d. It returns false if ctx is done first.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(d):
-		return true
 	}
 }
 
@@ -172,91 +141,61 @@ func (g *group) send(m *raft.Message) {
 	}
 }
 
-func (g *group) sendMessages(ctx context.Context, p *peer) {
-	conn, _, err := g.transport.openStream(ctx, p.address(), "/raft", connectTimeout)
+func (g *group) sendMessages(ctx context.Context, end context.CancelCauseFunc, p *peer) {
+	stream, err := g.transport.client(p.address()).Raft(ctx)
+	if err == nil {
+		err = awaitAccepted(stream, &clusterpb.Empty{}, connectTimeout, end)
+	}
 	if err == nil {
 		if p.failure.Swap(nil) != nil {
 			g.Log.Info("node is reachable again", "node", g.nameOf(p.id))
 		}
 		p.messages.reset(true)
-		err = p.messages.writeTo(ctx, conn, func(b []byte, all []*raft.Message) (_ []byte, err error) {
+		err = p.messages.drain(ctx, func(all []*raft.Message) (err error) {
 			for i := 0; i < len(all) && err == nil; i++ {
-				b, err = appendFrame(b, func(b []byte) ([]byte, error) { return proto.MarshalOptions{}.MarshalAppend(b, all[i]) })
+				var data []byte
+				if data, err = proto.Marshal(all[i]); err == nil {
+					err = stream.Send(&clusterpb.Chunk{Data: data})
+				}
 			}
-			return b, err
+			return err
 		})
 	}
 	switch g.member.Unreachable(p.id); {
-	case ctx.Err() != nil:
-	case statusOf(err) == http.StatusGone:
+	case p.ctx.Err() != nil:
+	case errors.Is(err, errNodeRemoved):
 		g.fail(ErrRemoved)
-	case statusOf(err) == http.StatusLocked:
+	case errors.Is(err, errPeerRecovered):
 		g.fail(ErrAbandoned)
 	case p.failure.Swap(&err) == nil:
 		g.Log.Warn("node is unreachable", "node", g.nameOf(p.id), "address", *p.addr.Load(), "error", err)
 	}
 }
 
-func (g *group) readMessages(w http.ResponseWriter, r *http.Request) {
-	p := g.sender(r)
-	readStream(p.ctx, w, 0, 0, func(frame []byte) error {
-		m := &raft.Message{}
-		if err := proto.Unmarshal(frame, m); err != nil || m.GetFrom() != p.id {
-			return errMalformed
-		}
-		g.member.Step(m)
-		return nil
+// Raft implements clusterpb.ClusterServer.
+func (s service) Raft(stream clusterpb.Cluster_RaftServer) error {
+	p := s.sendingPeer(stream.Context())
+	if err := stream.Send(&clusterpb.Empty{}); err != nil {
+		return err
+	}
+	return s.serveUntil(p.ctx, func() error {
+		return receiveAll(stream.Recv, func(c *clusterpb.Chunk) error {
+			m := &raft.Message{}
+			if err := proto.Unmarshal(c.Data, m); err != nil || m.GetFrom() != p.id {
+				return errMalformed
+			}
+			s.member.Step(m)
+			return nil
+		})
 	})
 }
 
-// sender returns the peer that sent r, and updates its address from the request header.
-func (g *group) sender(r *http.Request) *peer {
-	addr := r.Header.Get(addrField)
-	p := g.ensurePeer(numberIn(r.Header.Get(fromField)), addr)
+// sendingPeer returns the node that makes a call, and updates its address from the call's metadata.
+func (g *group) sendingPeer(ctx context.Context) *peer {
+	addr := textField(ctx, addrField)
+	p := g.ensurePeer(numberField(ctx, fromField), addr)
 	p.addr.Store(&addr)
 	return p
-}
-
-func numberIn(text string) uint64 {
-	number, _ := strconv.ParseUint(text, 10, 64) // Malformed input yields 0, which is not a valid ID, term or index.
-	return number
-}
-
-// ServeHTTP authenticates and routes peer requests. Non-members may only send join requests.
-func (g *group) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if !g.transport.isMember(r.TLS) {
-		limitUnauthenticated(w)
-	} else if !g.listener.admit(r.Context()) {
-		limitUnauthenticated(w)
-		refuse(w, http.StatusServiceUnavailable, errTooManyPeerConnections)
-		return
-	}
-	if !g.enter() {
-		refuse(w, http.StatusServiceUnavailable, entity.ErrServerStopping)
-		return
-	}
-	defer g.running.Done()
-	of, from, to := numberIn(r.Header.Get(clusterField)), numberIn(r.Header.Get(fromField)), numberIn(r.Header.Get(toField))
-	switch {
-	case r.Header.Get(formatField) != ownFormat && (r.URL.Path == joinPath || g.transport.isMember(r.TLS)):
-		refuse(w, http.StatusUpgradeRequired, errStorageFormatMismatch)
-	case r.URL.Path == joinPath:
-		r.Body = http.MaxBytesReader(w, r.Body, maxJoinBytes)
-		jsonHandler(g.handleJoin)(w, r)
-	case !g.transport.isMember(r.TLS):
-		refuse(w, http.StatusForbidden, errNotAClusterNode)
-	case of != 0 && of == g.machine.membership.Load().Replaces:
-		refuse(w, http.StatusLocked, errPeerRecovered)
-	case of != g.identity.Cluster:
-		g.foreignClusterSeen.Store(new(time.Now()))
-		refuse(w, http.StatusPreconditionFailed, errClusterMismatch)
-	case slices.Contains(g.machine.membership.Load().Removed, from):
-		refuse(w, http.StatusGone, ErrRemoved)
-	case from == 0 || from == g.identity.ID || to != 0 && to != g.identity.ID:
-		refuse(w, http.StatusConflict, errPeerAddressReused)
-	default:
-		g.routes.ServeHTTP(w, r)
-	}
 }
 
 // nameOf returns a member's display name.

@@ -6,17 +6,20 @@ import (
 	"math"
 	"time"
 
+	"kith/actors/cluster/clusterpb"
 	"kith/actors/cluster/raft"
 	"kith/actors/entity"
-	"kith/actors/pb"
 )
 
-// Heartbeat is the status that each node sends to its peers four times a second.
+// Heartbeat is the status that each node sends to its peers and gateways four times a second. Gateways
+// send one to each node, with only the fields that apply to them.
 type Heartbeat struct {
+	ID       uint64 `json:"id"`
 	Name     string `json:"name"`
 	Version  string `json:"version"`
 	Contract uint32 `json:"contract"`
-	Leader   uint64 `json:"leader"`  // the leader known to the sender
+	Leader   uint64 `json:"leader"` // the leader known to the sender
+	Term     uint64 `json:"term"`
 	Applied  uint64 `json:"applied"` // last applied log index
 	Indexed  uint64 `json:"indexed"` // last revision in the search index; MaxUint64 without an index
 	Ready    bool   `json:"ready"`   // the sender can serve clients
@@ -28,7 +31,15 @@ type Heartbeat struct {
 	Sum     checksum  `json:"sum"`     // result of the last consistency check
 	Seen    uint64    `json:"seen"`    // highest Applied that the recipient has reported to the sender
 
+	Members []member `json:"members,omitempty"` // only from a node to a gateway
+	Feed    string   `json:"feed,omitempty"`    // only from a gateway: the node that it subscribes to
+
 	NodeInfo
+}
+
+func (h *Heartbeat) message() *clusterpb.Message {
+	text, _ := json.Marshal(h) // Encoding this type cannot fail.
+	return &clusterpb.Message{Kind: &clusterpb.Message_Heartbeat{Heartbeat: text}}
 }
 
 // NodeInfo is the part of a Heartbeat that the server supplies.
@@ -37,6 +48,7 @@ type NodeInfo struct {
 	HasFiles    bool      `json:"has_files"` // a file sync has completed since the node last may have missed a file
 	FilesAt     uint64    `json:"files_at"`  // log index up to which all files are present; zero before the first sync
 	Connections int       `json:"connections"`
+	Capacity    int       `json:"capacity"` // max_connections
 	FreeBytes   uint64    `json:"free_bytes"`
 	Backup      time.Time `json:"backup,omitzero"` // time of the last backup
 }
@@ -63,17 +75,6 @@ const (
 	trimInterval = 5 * time.Second
 )
 
-// silence returns the time since the peer's last heartbeat, or since the peer was added if no heartbeat
-// has arrived.
-func (p *peer) silence() time.Duration {
-	if h := p.lastHeartbeat.Load(); h != nil {
-		return time.Since(h.at)
-	}
-	return time.Since(p.since)
-}
-
-func (p *peer) alive() bool { return p.lastHeartbeat.Load() != nil && p.silence() < livenessTimeout }
-
 // heartbeatOf returns a member's latest heartbeat, or nil if the member is not alive.
 func (g *group) heartbeatOf(id uint64) *Heartbeat {
 	if id == g.identity.ID {
@@ -92,11 +93,12 @@ func (g *group) runHeartbeats(ctx context.Context) {
 	for trimmed := time.Now(); sleep(ctx, heartbeatInterval); {
 		g.updateHeartbeat()
 		for _, p := range *g.peers.Load() {
-			p.gossip.add(g.heartbeatFor(p), presenceChangeBytes)
-			if p.silence() > downTimeout {
-				g.clearPresence(p, false)
+			if p.gossip.put(g.heartbeatFor(p)); p.silence() > downTimeout {
+				g.clearPresence(&p.reporter)
 			}
 		}
+		g.dropSilentGateways()
+		g.sendGatewayHeartbeats()
 		g.lowDisks.Store(g.quorumLacksSpace())
 		if g.begun.Load() {
 			g.checkLeaderContact()
@@ -118,7 +120,7 @@ func (g *group) quorumLacksSpace() bool {
 func (g *group) updateHeartbeat() {
 	s := g.member.Status()
 	p := &Heartbeat{
-		Name: g.Settings.name(), Version: g.Version, Contract: entity.Contract, Leader: s.Leader, Applied: s.Applied.Index,
+		ID: g.identity.ID, Name: g.Settings.name(), Version: g.Version, Contract: entity.Contract, Leader: s.Leader, Term: s.Term, Applied: s.Applied.Index,
 		DiskLow: g.DB.Low(), Machine: g.clock.Now().UTC(), Sum: g.comparison.own(),
 	}
 	if g.begun.Load() {
@@ -143,16 +145,21 @@ func (g *group) clockIsSkewed() bool {
 	}) >= 0
 }
 
-func (g *group) heartbeatFor(p *peer) gossip {
-	heartbeat := *g.heartbeat.Load()
+func (g *group) heartbeatFor(p *peer) *clusterpb.Message {
+	heartbeat := g.heartbeatNow()
 	if h := p.lastHeartbeat.Load(); h != nil {
 		heartbeat.Seen = h.highest
 	}
+	return heartbeat.message()
+}
+
+// heartbeatNow returns a copy of the latest heartbeat with the current time.
+func (g *group) heartbeatNow() *Heartbeat {
+	heartbeat := *g.heartbeat.Load()
 	if heartbeat.Machine = g.clock.Now().UTC(); !heartbeat.Time.IsZero() {
 		heartbeat.Time = g.Now().UTC()
 	}
-	text, _ := json.Marshal(heartbeat) // Encoding this type cannot fail.
-	return encodeGossip(&pb.PeerMessage{Heartbeat: text})
+	return &heartbeat
 }
 
 func (g *group) handleHeartbeat(p *peer, heartbeat Heartbeat) {
@@ -171,9 +178,15 @@ func (g *group) handleHeartbeat(p *peer, heartbeat Heartbeat) {
 	}
 }
 
-// appliedByAll returns the highest log index that every member is known to have applied.
+// appliedByAll returns the highest log index that every member is known to have applied, and that every
+// connected gateway has published. A gateway may resume its feed on any node.
 func (g *group) appliedByAll() uint64 {
 	least := g.member.Status().Applied.Index
+	for _, h := range g.gatewayHeartbeats() {
+		if h.Applied != 0 {
+			least = min(least, h.Applied)
+		}
+	}
 	for _, p := range *g.peers.Load() {
 		h := p.lastHeartbeat.Load()
 		if h == nil {

@@ -9,16 +9,11 @@ import (
 	"os"
 	"strings"
 
+	"kith/actors/cluster/clusterpb"
 	"kith/actors/cluster/raft"
 	"kith/storage"
 	"kith/storage/keyring"
 )
-
-// raftState is the status that a running node reports to a node that is about to recover the cluster.
-type raftState struct {
-	ID, Leader uint64
-	Last       raft.EntryID
-}
 
 // Recovery describes a planned recovery for the operator to confirm.
 type Recovery struct {
@@ -109,19 +104,18 @@ func requireNoMajority(ctx context.Context, c *identity, r *membership, own raft
 	l.cluster, l.id = c.Cluster, c.ID
 	running, names := map[uint64]bool{c.ID: true}, []string{}
 	for _, m := range r.Members {
-		var s raftState
-		asking, cancel := context.WithTimeout(ctx, connectTimeout)
-		if m.ID != c.ID {
-			err = l.call(asking, address{addr: m.Addr}, "/standing", struct{}{}, &s)
+		if m.ID == c.ID {
+			continue
 		}
+		asking, cancel := context.WithTimeout(ctx, connectTimeout)
+		s, err := l.client(address{addr: m.Addr}).Probe(asking, &clusterpb.Empty{})
 		switch cancel(); {
-		case m.ID == c.ID:
-		case statusOf(err) != 0:
+		case isRemote(err):
 			return fmt.Errorf("%s is running in a cluster that no longer includes this node (%w). Do not recover a second time: move this data directory aside and rejoin", m.Name, err)
 		case err != nil:
 		case s.Leader != 0:
 			return fmt.Errorf("the cluster is working: %s has a leader. Start this node with kith serve, or move its data directory aside and rejoin", m.Name)
-		case s.Last.Term > own.Term || s.Last.Term == own.Term && s.Last.Index > own.Index:
+		case s.LastTerm > own.Term || s.LastTerm == own.Term && s.LastIndex > own.Index:
 			return fmt.Errorf("%s is running and has newer data than this node; stop it and run the recovery there", m.Name)
 		default:
 			running[m.ID], names = true, append(names, m.Name)

@@ -8,7 +8,7 @@ import (
 	"kith/actors/host"
 )
 
-// router tracks this node's commands until their results arrive through the log. It forwards commands to
+// router tracks the commands of a node or a gateway until their results arrive through the log. It forwards commands to
 // the leader in submission order, because clients may pipeline them.
 //
 // A new leader connection is attached only after this node has published every entry that could contain a
@@ -104,10 +104,8 @@ func (r *router) claim(e *entry) {
 		}
 		o := r.open[at]
 		r.open[at], n.Done, n.To = pendingCall{}, o.done, o.call.To
-		if reply, encoded := e.replies[n.ID.Number]; encoded && n.Result.Err == nil {
-			if n.Result.Reply = o.call.Method.NewReply(); n.Result.Reply.(entity.Message).UnmarshalVT(reply) != nil {
-				n.Result.Reply, n.Result.Err = nil, errLeaderReplyUnreadable
-			}
+		if e.decoded {
+			decodeReply(&n.Result, o.call.Method, e.outcomes[i])
 		}
 	}
 	for len(r.open) > 0 && r.open[0].call == nil {

@@ -2,10 +2,11 @@ package cluster
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
-	"net/http"
 	"time"
 
+	"kith/actors/cluster/clusterpb"
 	"kith/actors/cluster/raft"
 	"kith/actors/entity"
 	"kith/actors/host"
@@ -42,7 +43,7 @@ func inTerm[Req, Resp any](n *Node, name string, do func(*term, Req) (Resp, erro
 // atLeader returns a function that runs do locally, and forwards the request to the leader if do returns
 // errNoLeader. It retries for downTimeout to allow for an election.
 func atLeader[Req, Resp any](n *Node, name string, do func(Req) (Resp, error)) func(Req) (Resp, error) {
-	n.routes.Handle("POST /leader/"+name, jsonHandler(func(_ *http.Request, q Req) (Resp, error) { return do(q) }))
+	register(n, name, do)
 	return func(q Req) (Resp, error) {
 		for end := time.Now().Add(downTimeout); ; {
 			a, err := do(q)
@@ -51,7 +52,7 @@ func atLeader[Req, Resp any](n *Node, name string, do func(Req) (Resp, error)) f
 				return a, err
 			}
 			if leader := g.peer(g.member.Status().Leader); leader != nil && leader.alive() {
-				if err = g.call(leader, "/leader/"+name, q, &a); statusOf(err) != http.StatusMisdirectedRequest {
+				if err = g.invoke(leader.ctx, leader, name, q, &a); !errors.Is(err, errNoLeader) {
 					return a, err
 				}
 			}
@@ -62,16 +63,53 @@ func atLeader[Req, Resp any](n *Node, name string, do func(Req) (Resp, error)) f
 	}
 }
 
-func (g *group) call(p *peer, path string, question, answer any) error {
-	ctx, cancel := context.WithTimeout(p.ctx, rpcTimeout)
+// A procedure is a registered function with a JSON request and response.
+type procedure func(request []byte) (response []byte, err error)
+
+// register makes do available to the other nodes. The name must be unique.
+func register[Req, Resp any](n *Node, name string, do func(Req) (Resp, error)) {
+	n.procedures.Store(name, procedure(func(request []byte) ([]byte, error) {
+		var q Req
+		if json.Unmarshal(request, &q) != nil {
+			return nil, errInvalidPeerRequest
+		}
+		a, err := do(q)
+		if err != nil {
+			return nil, err
+		}
+		return json.Marshal(a)
+	}))
+}
+
+// Invoke implements clusterpb.ClusterServer.
+func (s service) Invoke(_ context.Context, req *clusterpb.InvokeRequest) (*clusterpb.InvokeResponse, error) {
+	do, ok := s.procedures.Load(req.Procedure)
+	if !ok {
+		return nil, errClusterNotUpgraded.With(req.Procedure)
+	}
+	response, err := do.(procedure)(req.Json)
+	return &clusterpb.InvokeResponse{Json: response}, err
+}
+
+// invoke runs a procedure on a peer, and decodes the result into response. It gives up after rpcTimeout.
+func (g *group) invoke(ctx context.Context, p *peer, name string, request, response any) error {
+	ctx, cancel := context.WithTimeout(ctx, rpcTimeout)
 	defer cancel()
-	return g.transport.call(ctx, p.address(), path, question, answer)
+	text, err := json.Marshal(request)
+	if err != nil {
+		return err
+	}
+	reply, err := g.transport.client(p.address()).Invoke(ctx, &clusterpb.InvokeRequest{Procedure: name, Json: text})
+	if err != nil {
+		return err
+	}
+	return json.Unmarshal(reply.Json, response)
 }
 
 // AtNode registers an RPC and returns a function that runs do on the named node, which may be this one. The
 // function fails if that node does not answer before ctx is done.
 func AtNode[Req, Resp any](n *Node, name string, do func(Req) (Resp, error)) func(ctx context.Context, node string, q Req) (Resp, error) {
-	n.routes.Handle("POST /node/"+name, jsonHandler(func(_ *http.Request, q Req) (Resp, error) { return do(q) }))
+	register(n, name, do)
 	return func(ctx context.Context, node string, q Req) (a Resp, err error) {
 		if node == n.Settings.name() {
 			return do(q)
@@ -82,7 +120,7 @@ func AtNode[Req, Resp any](n *Node, name string, do func(Req) (Resp, error)) fun
 		}
 		if m := g.machine.membership.Load().byName(node); m != nil {
 			if p := g.peer(m.ID); p != nil && p.silence() < downTimeout {
-				err = g.transport.call(ctx, p.address(), "/node/"+name, q, &a)
+				err = g.invoke(ctx, p, name, q, &a)
 				return a, err
 			}
 		}
@@ -94,10 +132,10 @@ func AtNode[Req, Resp any](n *Node, name string, do func(Req) (Resp, error)) fun
 // soon as a quorum has succeeded. This node counts toward the quorum, so the caller must apply the change
 // locally first.
 func Broadcast[Req any](n *Node, name string, do func(Req) error) func(Req) error {
-	n.routes.Handle("POST /all/"+name, jsonHandler(func(_ *http.Request, q Req) (struct{}, error) { return struct{}{}, do(q) }))
+	register(n, name, func(q Req) (struct{}, error) { return struct{}{}, do(q) })
 	return func(q Req) error {
 		if g := n.group.Load(); g != nil {
-			return g.onQuorum(func(p *peer) error { return g.call(p, "/all/"+name, q, &struct{}{}) })
+			return g.onQuorum(func(p *peer) error { return g.invoke(p.ctx, p, name, q, &struct{}{}) })
 		}
 		return nil
 	}
@@ -136,10 +174,13 @@ func (g *group) onQuorum(do func(*peer) error) error {
 type leaderRPCs struct {
 	tenants func(map[string]uint64) (struct{}, error)
 	invite  func(invitationRecord) (struct{}, error)
-	admit   func(joinRequest) (struct{}, error)
+	admit   func(admission) (struct{}, error)
 	remove  func(string) (struct{}, error)
 	lead    func(string) (struct{}, error)
 	compare func(struct{}) (uint64, error)
+
+	addGatewayKey    func(gatewayKey) (string, error)
+	revokeGatewayKey func(string) (struct{}, error)
 
 	replay        func(struct{}) (int, error)
 	clock         func(struct{}) (time.Duration, error)
@@ -158,6 +199,7 @@ func (a *leaderRPCs) register(n *Node) {
 	a.invite, a.admit = inTerm(n, "invite", (*term).invite), inTerm(n, "admit", (*term).admit)
 	a.remove, a.lead = inTerm(n, "remove", (*term).remove), inTerm(n, "lead", (*term).transferLeadershipTo)
 	a.compare = inTerm(n, "compare", (*term).compareAll)
+	a.addGatewayKey, a.revokeGatewayKey = inTerm(n, "add_gateway_key", (*term).addGatewayKey), inTerm(n, "revoke_gateway_key", (*term).revokeGatewayKey)
 	a.replay = AtLeader(n, "replay", func(h *host.Host, _ struct{}) (int, error) { return h.ReplayDeadLetters() })
 	a.clock = AtLeader(n, "clock", func(h *host.Host, _ struct{}) (time.Duration, error) { return h.AcceptClock(), nil })
 	a.budgetUsage = AtLeader(n, "budgets", func(h *host.Host, t entity.Tenant) ([]host.BudgetUsage, error) { return h.BudgetUsage(t), nil })

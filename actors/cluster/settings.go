@@ -13,7 +13,7 @@ import (
 
 // Settings is the [cluster] section of the configuration. A single server does not need it.
 type Settings struct {
-	// Name identifies this node in commands, logs and metrics. It defaults to the hostname.
+	// Name identifies this node or gateway in commands, logs and metrics. It defaults to the hostname.
 	Name string `toml:"name"`
 	// Listen is the address for connections from other nodes, such as "10.0.0.1:8004". It defaults to the
 	// address used at the last start or passed to `kith cluster invite --listen`.
@@ -21,7 +21,8 @@ type Settings struct {
 	// Advertise is the address that other nodes use to reach this node. It defaults to Listen.
 	Advertise string `toml:"advertise"`
 	// Join specifies the cluster that a node with an empty data directory joins. It is either one
-	// invitation or, if SecretFile is set, a list of node addresses.
+	// invitation or, if SecretFile is set, a list of node addresses. For `kith gateway`, it is a gateway
+	// invitation, optionally followed by the addresses of nodes that were added since.
 	Join []string `toml:"join"`
 	// SecretFile is the path to a shared secret of at least 32 bytes. The file must be readable only by
 	// its owner. Nodes with the same secret can join without an invitation. Set it before creating the
@@ -66,14 +67,18 @@ func (s Settings) Check() error {
 	if s.KeptLogBytes < minLogBytes {
 		errs = append(errs, errors.New("cluster.log_retention_bytes must be at least 64KiB"))
 	}
+	if s.isGateway() {
+		_, err := gatewayInvitation.parse(s.Join[0])
+		return errors.Join(append(errs, err)...)
+	}
 	switch {
 	case s.Listen != "":
 		errs = append(errs, checkAddresses(s.Listen, s.Advertise))
 	case len(s.Join) > 0 || s.Founder != "":
 		errs = append(errs, errors.New("cluster.listen is required; set it to the address that other nodes use to reach this node"))
 	}
-	if slices.ContainsFunc(s.Join, isInvitation) {
-		_, err := parseInvitation(s.Join[0])
+	if slices.ContainsFunc(s.Join, nodeInvitation.matches) {
+		_, err := nodeInvitation.parse(s.Join[0])
 		if errs = append(errs, err); len(s.Join) > 1 {
 			errs = append(errs, errors.New("cluster.join must be either one invitation or a list of addresses"))
 		}
@@ -100,3 +105,5 @@ func (s Settings) name() string {
 }
 
 func (s Settings) isFounder() bool { return s.Founder != "" && s.Founder == s.name() }
+
+func (s Settings) isGateway() bool { return len(s.Join) > 0 && gatewayInvitation.matches(s.Join[0]) }

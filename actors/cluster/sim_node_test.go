@@ -43,7 +43,7 @@ func (s *simulation) Start(at *rafttest.Node) (_ raft.StateMachine, err error) {
 	_, applied, err := readMembership(at.DB, s.incarnation)
 	n.router.id = at.Rand.Uint64() | 1
 	n.machine.db, n.machine.router, n.machine.replica, n.machine.applied = at.DB, n.router.id, n.host.Replica, n.applied
-	n.publisher = publisher{replica: n.host.Replica, router: &n.router, index: applied.Index}
+	n.publisher = publisher{deliver: func(_ uint64, e *entry) { n.host.Replica.Publish(&e.results) }, router: &n.router, index: applied.Index}
 	n.carrier, at.Changed, at.Ended, s.nodes[at.ID] = at.Go(n.publish), n.runRoles, n.host.End, n
 	n.checkLeaderContact(at.Now())
 	return n, err
@@ -215,7 +215,7 @@ type simStream struct {
 	from    *simNode
 	to      *simTerm // nil until the leader has accepted it
 	in      *callStream
-	waiting []callFrame
+	waiting []command
 	broken  bool // nothing more arrives
 }
 
@@ -275,7 +275,7 @@ func (s *simStream) redial() {
 }
 
 func (s *simStream) send(call *entity.Call, t host.CallID, seen uint64) {
-	if s.waiting = append(s.waiting, callFrame{call, t.Number, seen}); len(s.waiting) == 1 {
+	if s.waiting = append(s.waiting, command{call, t.Number, seen}); len(s.waiting) == 1 {
 		s.deliver(s.from.Latency())
 	}
 	if n := s.from; n.FaultsActive() && n.OneIn(breakOneIn) {
@@ -295,9 +295,10 @@ func (s *simStream) deliver(after time.Duration) {
 		case !n.Reaches(n.ID, s.to.n.ID):
 			s.deliver(n.RandDuration(200 * time.Millisecond))
 		default:
-			frame, err := s.waiting[0].appendTo(nil)
+			encoded, err := s.waiting[0].proto()
 			s.to.arriving = s.waiting[0].call
-			n.Check(errors.Join(err, s.to.proposer.submitFrame(s.in, n.router.id, frame)))
+			n.Check(err)
+			s.to.proposer.submit(s.in, n.router.id, encoded)
 			if s.to.arriving, s.waiting = nil, s.waiting[1:]; len(s.waiting) > 0 {
 				s.deliver(n.SchedulingDelay())
 			}

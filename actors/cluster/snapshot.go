@@ -4,14 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
-	"net/http"
 	"os"
 	"path/filepath"
 	"strconv"
 	"time"
 
+	"kith/actors/cluster/clusterpb"
 	"kith/storage"
 	"kith/storage/keyfile"
 )
@@ -20,37 +19,29 @@ import (
 // receiver can catch up from the log.
 const logRetentionAfterSnapshot = time.Minute
 
-// sendSnapshot streams a snapshot of the store, provided that the store has reached the requested log index.
-func (g *group) sendSnapshot(w http.ResponseWriter, r *http.Request) {
-	s := g.member.Status()
+// Snapshot implements clusterpb.ClusterServer.
+func (s service) Snapshot(req *clusterpb.SnapshotRequest, stream clusterpb.Cluster_SnapshotServer) error {
+	g, state := s.group, s.member.Status()
 	switch {
-	case s.Leader != g.identity.ID && g.alive(s.Leader): // The leader must retain its log for the receiver, so followers serve snapshots only if there is no leader.
-		refuse(w, http.StatusMisdirectedRequest, errNoLeader)
-		return
-	case s.Applied.Index < numberIn(r.URL.Query().Get("after")) || len(g.DB.Damaged()) > 0:
-		refuse(w, http.StatusServiceUnavailable, errSnapshotUnavailable)
-		return
+	case state.Leader != g.identity.ID && g.alive(state.Leader): // The leader must retain its log for the receiver, so followers serve snapshots only if there is no leader.
+		return errNoLeader
+	case state.Applied.Index < req.MinIndex || len(g.DB.Damaged()) > 0:
+		return errSnapshotUnavailable
 	}
-	g.copies.Add(1)
-	defer g.copies.Add(-1)
-	defer func() { g.copied.Store(int64(time.Since(g.started))) }()
-	dir := filepath.Join(g.Folders.own("copies"), strconv.FormatUint(newID(), 36))
-	err := os.MkdirAll(filepath.Dir(dir), 0o700)
-	if err == nil {
-		err = g.DB.Send(deadlineWriter{w}, dir)
-	}
-	if err != nil {
-		g.Log.Warn("failed to send snapshot", "node", g.nameOf(numberIn(r.Header.Get(fromField))), "error", err)
-	}
-}
-
-// deadlineWriter drops a receiver that reads nothing for a minute, because a snapshot in transit pins the
-// log and the files that contain deleted data.
-type deadlineWriter struct{ http.ResponseWriter }
-
-func (p deadlineWriter) Write(b []byte) (int, error) {
-	_ = http.NewResponseController(p.ResponseWriter).SetWriteDeadline(time.Now().Add(time.Minute)) // If this fails, so does the write.
-	return p.ResponseWriter.Write(b)
+	return g.sendChunks(stream.Send, func(w chunkWriter) error {
+		g.copies.Add(1)
+		defer g.copies.Add(-1)
+		defer func() { g.copied.Store(int64(time.Since(g.started))) }()
+		dir := filepath.Join(g.Folders.own("copies"), strconv.FormatUint(newID(), 36))
+		err := os.MkdirAll(filepath.Dir(dir), 0o700)
+		if err == nil {
+			err = g.DB.Send(w, dir)
+		}
+		if err != nil {
+			g.Log.Warn("failed to send snapshot", "node", g.nameOf(numberField(stream.Context(), fromField)), "error", err)
+		}
+		return err
+	})
 }
 
 func (g *group) copying() bool {
@@ -74,7 +65,7 @@ func fetchSnapshot(ctx context.Context, f Folders, c *identity, log *slog.Logger
 		if err == nil {
 			break
 		}
-		if statusOf(err) == http.StatusGone {
+		if errors.Is(err, errNodeRemoved) {
 			return ErrRemoved
 		}
 		if time.Since(said) > purgeWait {
@@ -105,23 +96,18 @@ func fetchInto(ctx context.Context, l *transport, c *identity, addr string, to s
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	stalled := time.AfterFunc(rpcTimeout, cancel)
-	defer stalled.Stop()
-	resp, err := l.request(ctx, address{addr: addr}, http.MethodGet, fmt.Sprintf("/copy?after=%d", c.After), nil)
+	stream, err := l.bulkClient(address{addr: addr}).Snapshot(ctx, &clusterpb.SnapshotRequest{MinIndex: c.After})
 	if err != nil {
 		return err
 	}
-	return errors.Join(storage.Receive(stallReader{resp.Body, stalled}, to, c.Cluster), resp.Body.Close())
-}
-
-// stallReader resets a stall timer on each read.
-type stallReader struct {
-	io.ReadCloser
-	stalled *time.Timer
-}
-
-func (w stallReader) Read(b []byte) (int, error) {
-	w.stalled.Reset(rpcTimeout)
-	defer w.stalled.Stop() // Time spent writing to the local disk is not a stall.
-	return w.ReadCloser.Read(b)
+	var streamErr error
+	err = storage.Receive(newChunkReader(func() (chunk *clusterpb.Chunk, err error) {
+		defer time.AfterFunc(rpcTimeout, cancel).Stop() // Time spent writing to the local disk is not a stall.
+		chunk, streamErr = stream.Recv()
+		return chunk, streamErr
+	}), to, c.Cluster)
+	if err != nil && isRemote(streamErr) {
+		return streamErr
+	}
+	return err
 }

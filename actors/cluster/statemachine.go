@@ -17,6 +17,7 @@ type stateMachine struct {
 	router     uint64 // ID of this node's router
 	membership atomic.Pointer[membership]
 	signOuts   signOutLog
+	applying   atomic.Uint64 // index of the last entry that a read can have seen
 	// applied is called for each entry after its writes become visible and before the next entry is
 	// applied.
 	applied func(index uint64, e *entry)
@@ -47,6 +48,7 @@ func (m *stateMachine) Apply(from raft.Entry) (err error) {
 	if e.membership != nil {
 		writes = append(writes, entity.ClusterRow(membershipRow, e.membership.text()))
 	}
+	m.applying.Store(from.Index)
 	if err := m.db.Apply(writes); err != nil {
 		return err
 	}
@@ -66,7 +68,7 @@ func (m *stateMachine) Sync() error { return m.db.Sync() }
 // publisher delivers applied entries and signals to sessions, in log order. It is not safe for
 // concurrent use.
 type publisher struct {
-	replica *host.Replica
+	deliver func(index uint64, e *entry) // called after the router has claimed the entry's results
 	router  *router
 	index   uint64       // index of the last published entry
 	waiting []publishJob // in arrival order
@@ -88,7 +90,7 @@ func (c *publisher) take(e publishJob) {
 		c.waiting = append(c.waiting, e)
 	} else {
 		c.router.claim(e.entry)
-		c.replica.Publish(&e.entry.results)
+		c.deliver(e.index, e.entry)
 		c.index = e.index
 		c.router.seen.Store(e.index)
 	}

@@ -1,8 +1,8 @@
 package cluster
 
 import (
+	"errors"
 	"fmt"
-	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -12,10 +12,13 @@ import (
 
 // Status is one node's view of the cluster.
 type Status struct {
-	Node   string       `json:"node"`             // name of the reporting node
-	Leader string       `json:"leader,omitempty"` // empty if no leader is known
-	Term   uint64       `json:"term"`
-	Nodes  []NodeStatus `json:"nodes"` // empty on a single server
+	Node     string          `json:"node"`             // name of the reporting node
+	Leader   string          `json:"leader,omitempty"` // empty if no leader is known
+	Term     uint64          `json:"term"`
+	Nodes    []NodeStatus    `json:"nodes"`    // empty on a single server
+	Gateways []GatewayStatus `json:"gateways"` // those connected to the reporting node, by name
+	// GatewayInvitations lists the invitations that have not been revoked.
+	GatewayInvitations []GatewayInvitation `json:"gateway_invitations"`
 	// Spare is the number of additional voter failures that the cluster can tolerate. It is negative if
 	// the quorum is lost.
 	Spare    int      `json:"spare"`
@@ -51,7 +54,7 @@ func (n *Node) Status() Status { return n.status(false) }
 func (n *Node) StatusNow() Status { return n.status(true) }
 
 func (n *Node) status(asks bool) Status {
-	s := Status{Node: n.Settings.name(), Nodes: []NodeStatus{}, Warnings: []string{}}
+	s := Status{Node: n.Settings.name(), Nodes: []NodeStatus{}, Gateways: []GatewayStatus{}, GatewayInvitations: []GatewayInvitation{}, Warnings: []string{}}
 	g := n.group.Load()
 	if g == nil {
 		s.Verdict = "This is a single server. If its machine fails, the service is unavailable."
@@ -75,6 +78,7 @@ func (n *Node) status(asks bool) Status {
 		s.Nodes = append(s.Nodes, g.statusOf(m, running(m.ID), own.Leader, newest))
 	}
 	s.Verdict, s.Warnings = s.verdict(len(r.ids(true))), s.warnings(g.heartbeat.Load())
+	g.addGatewayStatus(&s)
 	catchesUp := func(n NodeStatus) bool { return n.Running && n.Role != "learner" && (!n.Ready || !n.HasFiles) }
 	if asks && s.Spare > 0 && s.Leader != "" && slices.ContainsFunc(s.Nodes, catchesUp) {
 		s.Spare, s.Verdict = 0, "A node is still catching up on messages or files. Wait for it to finish before you stop another node."
@@ -85,10 +89,12 @@ func (n *Node) status(asks bool) Status {
 	return s
 }
 
+func (g *group) noteForeignCluster() { g.foreignClusterSeen.Store(new(time.Now())) }
+
 // seesForeignCluster reports whether a running node has this cluster's key but a different cluster ID.
 func (g *group) seesForeignCluster() bool {
 	for _, p := range *g.peers.Load() {
-		if err := p.failure.Load(); err != nil && statusOf(*err) == http.StatusPreconditionFailed {
+		if err := p.failure.Load(); err != nil && errors.Is(*err, errClusterMismatch) {
 			return true
 		}
 	}
@@ -199,6 +205,8 @@ func (c collector) Collect(to chan<- prometheus.Metric) {
 	put("repeated_commands_total", "Commands resent after a leader change or a reconnect.", float64(again))
 	put("log_entries", "Entries in this node's Raft log.", float64(g.entries.Last().Index-g.entries.LastTrimmed().Index))
 	put("copies", "Snapshots that this node is currently sending.", float64(g.copies.Load()))
+	put("gateways", "Gateways that are connected to this node.", float64(len(s.Gateways)))
+	put("feeds", "Gateways that receive their events and reads from this node.", float64(len(g.feeds.all())))
 	to <- g.commitWait
 	for _, n := range s.Nodes {
 		put("unreachable_seconds", "Time since a node's last heartbeat, or 0 if the node is reachable.", float64(n.AwayMs)/1000, n.Name)

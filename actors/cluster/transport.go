@@ -1,8 +1,6 @@
 package cluster
 
 import (
-	"bufio"
-	"bytes"
 	"context"
 	"crypto/ed25519"
 	"crypto/rand"
@@ -10,275 +8,244 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"crypto/x509/pkix"
-	"encoding/binary"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
-	"net"
-	"net/http"
 	"strconv"
-	"syscall"
+	"strings"
+	"sync"
 	"time"
 
-	"golang.org/x/sys/unix"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/backoff"
+	"google.golang.org/grpc/connectivity"
+	"google.golang.org/grpc/credentials"
+	"google.golang.org/grpc/keepalive"
+	"google.golang.org/grpc/metadata"
+	"google.golang.org/grpc/status"
 
+	"kith/actors/cluster/clusterpb"
 	"kith/actors/entity"
+	"kith/actors/pb"
 )
 
-// All members share one TLS key and accept only that key. Certificate authorities, hostnames and expiry
-// dates are not checked, so a node with a wrong clock or a new address can still connect. Separate keys
-// would add little, because every member has the entire store.
+// All nodes share one TLS key. Separate keys would add little, because every node has the entire store.
+// Gateways have keys of their own (membership_gateways.go). Certificate authorities, hostnames and expiry
+// dates are not checked, so a process with a wrong clock or a new address can still connect.
 
-// transport makes authenticated requests to other nodes.
+// A keyPin is the SHA-256 hash of an Ed25519 public key.
+type keyPin [sha256.Size]byte
+
+func pinOf(key ed25519.PrivateKey) keyPin { return sha256.Sum256(key.Public().(ed25519.PublicKey)) }
+
+// presentedPin returns the pin of the other side's certificate, or zero if it has no Ed25519 certificate.
+func presentedPin(s tls.ConnectionState) keyPin {
+	if len(s.PeerCertificates) > 0 {
+		if key, ok := s.PeerCertificates[0].PublicKey.(ed25519.PublicKey); ok {
+			return sha256.Sum256(key)
+		}
+	}
+	return keyPin{}
+}
+
+// transport is the gRPC client of a node or a gateway. It is safe for concurrent use.
 type transport struct {
-	cluster, id uint64 // zero until the node has joined
-	addr        string // this node's advertised address
-	pin         [sha256.Size]byte
+	cluster, id uint64            // zero until the node has joined
+	addr        string            // this node's advertised address
+	pin         keyPin            // of the cluster key
 	own         []tls.Certificate // empty while joining with an invitation
 
-	rpcs, streams *http.Client
+	mu    sync.Mutex // guards conns
+	conns map[connKey]*grpc.ClientConn
+}
+
+// connKey identifies a connection. Bulk transfers have their own, so that they do not delay Raft.
+type connKey struct {
+	addr string
+	bulk bool
 }
 
 const (
-	// connectTimeout is the timeout for dialing, for the TLS handshake, and for a stream's headers.
+	// connectTimeout is the timeout for dialing and the handshakes, and for a stream's first message.
 	connectTimeout = 3 * time.Second
-	// stallTimeout is how long data on a stream may remain unacknowledged before the stream is closed and
-	// redialed.
+	// stallTimeout is how long data or a ping may remain unacknowledged before a connection is closed.
 	stallTimeout = 3 * time.Second
-	// maxFrameBytes limits the size of a stream frame. A frame must fit the rows and events of one group
-	// commit.
-	maxFrameBytes = 256 << 20
-	// maxRPCBytes limits the size of a JSON request or response.
-	maxRPCBytes = 64 << 20
+	// pingInterval is how long a client's connection may be idle before it sends a ping. It is gRPC's minimum.
+	pingInterval = 10 * time.Second
+	// idleTimeout is how long an unused connection stays open.
+	idleTimeout = time.Minute
+	// maxMessageBytes limits a gRPC message, which must fit the rows and events of one group commit.
+	maxMessageBytes = 256 << 20
+
+	// HTTP/2 flow control windows. A bulk stream's is small, because a slow download keeps it full.
+	streamWindowBytes, bulkWindowBytes, connWindowBytes = 1 << 20, 256 << 10, 16 << 20
 )
 
-// HTTP headers used between members.
-const (
-	clusterField, fromField, toField, addrField = "Kith-Cluster", "Kith-From", "Kith-To", "Kith-Address"
-	indexField                                  = "Kith-Index"
-)
+// The metadata keys with which a call identifies its sender and its intended receiver.
+const clusterField, fromField, toField, addrField = "kith-cluster", "kith-from", "kith-to", "kith-address"
 
 var errWrongKey = errors.New("cluster key mismatch: the node belongs to another cluster or uses a different cluster.secret_file")
 
-// newTransport returns a transport with the cluster's key.
+// newTransport returns a node's transport, given the seed of the cluster key.
 func newTransport(seed []byte) (*transport, error) {
+	return newTransportWithKey(pinOf(ed25519.NewKeyFromSeed(seed)), seed)
+}
+
+// newTransportWithKey returns a transport that authenticates with the key of seed, and connects only to
+// nodes whose key has the given pin.
+func newTransportWithKey(pin keyPin, seed []byte) (*transport, error) {
 	key := ed25519.NewKeyFromSeed(seed)
 	template := &x509.Certificate{Subject: pkix.Name{CommonName: ownFormat}}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
 	if err != nil {
 		return nil, fmt.Errorf("create the cluster certificate: %w", err)
 	}
-	return pinnedTransport(pinOf(key), tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}), nil
+	return &transport{pin: pin, own: []tls.Certificate{{Certificate: [][]byte{der}, PrivateKey: key}}}, nil
 }
 
-func pinOf(key ed25519.PrivateKey) [sha256.Size]byte {
-	return sha256.Sum256(key.Public().(ed25519.PublicKey))
-}
-
-// pinnedTransport returns a transport that connects only to nodes whose public key hashes to pin.
-func pinnedTransport(pin [sha256.Size]byte, own ...tls.Certificate) *transport {
-	l := &transport{pin: pin, own: own}
-	client := func(dialer *net.Dialer) *http.Client {
-		dialer.Timeout, dialer.KeepAliveConfig = connectTimeout, net.KeepAliveConfig{Enable: true, Idle: stallTimeout, Interval: time.Second, Count: 5}
-		return &http.Client{Transport: &http.Transport{
-			DialContext: dialer.DialContext, TLSHandshakeTimeout: connectTimeout, IdleConnTimeout: time.Minute, DisableCompression: true, MaxIdleConnsPerHost: 8,
-			TLSClientConfig: &tls.Config{
-				MinVersion: tls.VersionTLS13, Certificates: own,
-				InsecureSkipVerify: true, // VerifyConnection checks the pinned key instead.
-				VerifyConnection: func(s tls.ConnectionState) error {
-					if !l.isMember(&s) {
-						return errWrongKey
-					}
-					if s.PeerCertificates[0].Subject.CommonName != ownFormat {
-						return errStorageFormatMismatch
-					}
-					return nil
-				},
-			},
-		}}
-	}
-	l.rpcs, l.streams = client(&net.Dialer{}), client(&net.Dialer{Control: setStallTimeout})
-	return l
-}
-
-func setStallTimeout(_, _ string, c syscall.RawConn) error {
-	return c.Control(func(fd uintptr) {
-		_ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT, int(stallTimeout.Milliseconds())) // On failure, stalls just take longer to detect.
-	})
-}
-
-// isMember reports whether the peer presented a certificate with the cluster key.
-func (l *transport) isMember(s *tls.ConnectionState) bool {
-	if s == nil || len(s.PeerCertificates) == 0 {
-		return false
-	}
-	key, ok := s.PeerCertificates[0].PublicKey.(ed25519.PublicKey)
-	return ok && sha256.Sum256(key) == l.pin
-}
-
-func (l *transport) close() {
-	l.rpcs.CloseIdleConnections()
-	l.streams.CloseIdleConnections()
-}
-
-// address is the destination of a request. If id is not zero, any other member listening at addr rejects
-// the request.
+// address is the destination of a call. If id is not zero, any other node listening at addr rejects the call.
 type address struct {
 	id   uint64
 	addr string
 }
 
-// remoteError is an error returned by another node.
-type remoteError struct {
-	status int
-	why    entity.Error
+// client returns a client for a node. Errors that the node returns are of type *remoteError.
+func (t *transport) client(to address) clusterpb.ClusterClient {
+	return clusterpb.NewClusterClient(caller{t, to, false})
 }
 
-func (r *remoteError) Error() string { return r.why.Msg }
-func (r *remoteError) Unwrap() error { return &r.why }
+// bulkClient is like client, for snapshots, files and HTTP tunnels.
+func (t *transport) bulkClient(to address) clusterpb.ClusterClient {
+	return clusterpb.NewClusterClient(caller{t, to, true})
+}
 
-func statusOf(err error) int {
-	if r, ok := errors.AsType[*remoteError](err); ok {
-		return r.status
+// conn returns the connection for key. It replaces a failed connection instead of waiting for gRPC's
+// backoff, so that a node is reachable as soon as it has restarted.
+func (t *transport) conn(key connKey) (*grpc.ClientConn, error) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if conn := t.conns[key]; conn != nil {
+		if conn.GetState() != connectivity.TransientFailure {
+			return conn, nil
+		}
+		_ = conn.Close() // It has no streams.
+		delete(t.conns, key)
 	}
-	return 0
-}
-
-// request sends a request to a peer, and converts an error response to a *remoteError. On success, the
-// caller must close the response body.
-func (l *transport) request(ctx context.Context, to address, method, path string, body io.Reader) (*http.Response, error) {
-	req, err := http.NewRequestWithContext(ctx, method, "https://"+to.addr+path, body)
+	conn, err := grpc.NewClient("passthrough:///"+key.addr, t.dialOptions(key.bulk)...)
 	if err != nil {
 		return nil, err
 	}
-	for field, number := range map[string]uint64{clusterField: l.cluster, fromField: l.id, toField: to.id} {
-		req.Header.Set(field, strconv.FormatUint(number, 10))
+	if t.conns == nil {
+		t.conns = map[connKey]*grpc.ClientConn{}
 	}
-	req.Header.Set(formatField, ownFormat)
-	req.Header.Set(addrField, l.addr)
-	client := l.rpcs
-	if method == streamMethod {
-		client, req.Header["Connection"], req.Header["Upgrade"] = l.streams, []string{"Upgrade"}, []string{streamProtocol}
-	}
-	resp, err := client.Do(req)
-	if err != nil {
-		return nil, errors.Unwrap(err) // Strip the URL, which may contain a file name.
-	}
-	if resp.StatusCode < http.StatusMultipleChoices {
-		return resp, nil
-	}
-	defer resp.Body.Close() //nolint:errcheck // There is nothing to flush.
-	refused := &remoteError{status: resp.StatusCode}
-	if json.NewDecoder(io.LimitReader(resp.Body, maxRPCBytes)).Decode(&refused.why) != nil {
-		refused.why = *errPeerBadStatus.With(resp.Status)
-	}
-	return nil, refused
+	t.conns[key] = conn
+	return conn, nil
 }
 
-// call sends a JSON request and decodes the response into answer.
-func (l *transport) call(ctx context.Context, to address, path string, question, answer any) error {
-	text, err := json.Marshal(question)
+func (t *transport) dialOptions(bulk bool) []grpc.DialOption {
+	window := int32(streamWindowBytes)
+	if bulk {
+		window = bulkWindowBytes
+	}
+	return []grpc.DialOption{
+		grpc.WithTransportCredentials(credentials.NewTLS(&tls.Config{
+			MinVersion: tls.VersionTLS13, Certificates: t.own,
+			InsecureSkipVerify: true, // verifyNode checks the pinned key instead.
+			VerifyConnection:   t.verifyNode,
+		})),
+		grpc.WithNoProxy(),
+		grpc.WithConnectParams(grpc.ConnectParams{Backoff: backoff.DefaultConfig, MinConnectTimeout: connectTimeout}),
+		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: pingInterval, Timeout: stallTimeout}),
+		grpc.WithIdleTimeout(idleTimeout),
+		grpc.WithStaticStreamWindowSize(window), grpc.WithStaticConnWindowSize(connWindowBytes),
+		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(maxMessageBytes)),
+	}
+}
+
+func (t *transport) verifyNode(s tls.ConnectionState) error {
+	switch {
+	case presentedPin(s) != t.pin:
+		return errWrongKey
+	case s.PeerCertificates[0].Subject.CommonName != ownFormat:
+		return errStorageFormatMismatch
+	}
+	return nil
+}
+
+func (t *transport) close() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, conn := range t.conns {
+		_ = conn.Close() // This fails only if it is already closed.
+	}
+	clear(t.conns)
+}
+
+// caller implements grpc.ClientConnInterface. It adds the metadata to each call, and converts errors.
+type caller struct {
+	*transport
+	to   address
+	bulk bool
+}
+
+// Invoke implements grpc.ClientConnInterface.
+func (c caller) Invoke(ctx context.Context, method string, req, reply any, opts ...grpc.CallOption) error {
+	conn, err := c.conn(connKey{c.to.addr, c.bulk})
 	if err != nil {
 		return err
 	}
-	resp, err := l.request(ctx, to, http.MethodPost, path, bytes.NewReader(text))
+	return fromStatus(conn.Invoke(c.withMetadata(ctx), method, req, reply, opts...))
+}
+
+// NewStream implements grpc.ClientConnInterface.
+func (c caller) NewStream(ctx context.Context, desc *grpc.StreamDesc, method string, opts ...grpc.CallOption) (grpc.ClientStream, error) {
+	conn, err := c.conn(connKey{c.to.addr, c.bulk})
 	if err != nil {
+		return nil, err
+	}
+	stream, err := conn.NewStream(c.withMetadata(ctx), desc, method, opts...)
+	return clientStream{stream}, fromStatus(err)
+}
+
+func (c caller) withMetadata(ctx context.Context) context.Context {
+	number := func(n uint64) string { return strconv.FormatUint(n, 10) }
+	return metadata.AppendToOutgoingContext(ctx, clusterField, number(c.cluster), fromField, number(c.id), toField, number(c.to.id), addrField, c.addr)
+}
+
+type clientStream struct{ grpc.ClientStream }
+
+// RecvMsg implements grpc.ClientStream.
+func (s clientStream) RecvMsg(m any) error { return fromStatus(s.ClientStream.RecvMsg(m)) }
+
+// remoteError is an error that another node returned, as opposed to a network error.
+type remoteError struct{ cause *entity.Error }
+
+func (r *remoteError) Error() string { return r.cause.Msg }
+func (r *remoteError) Unwrap() error { return r.cause }
+
+func isRemote(err error) bool {
+	_, ok := errors.AsType[*remoteError](err)
+	return ok
+}
+
+// fromStatus is the inverse of toStatus. It leaves nil and io.EOF unchanged.
+func fromStatus(err error) error {
+	s, ok := status.FromError(err)
+	if err == nil || !ok {
 		return err
 	}
-	return errors.Join(json.NewDecoder(io.LimitReader(resp.Body, maxRPCBytes)).Decode(answer), resp.Body.Close())
-}
-
-// refuse writes a JSON error response.
-func refuse(w http.ResponseWriter, status int, err error) {
-	why, ok := errors.AsType[*entity.Error](err)
-	if !ok {
-		why = errPeerFailed.With(err) // Only operators see this detail.
-	}
-	w.WriteHeader(status)
-	_ = json.NewEncoder(w).Encode(why) // The peer detects a truncated response.
-}
-
-// jsonHandler adapts a function to an HTTP handler with a JSON request and response.
-func jsonHandler[Req, Resp any](answer func(*http.Request, Req) (Resp, error)) http.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) {
-		var q Req
-		if err := json.NewDecoder(io.LimitReader(r.Body, maxRPCBytes)).Decode(&q); err != nil {
-			refuse(w, http.StatusBadRequest, errInvalidPeerRequest)
-			return
-		}
-		switch a, err := answer(r, q); {
-		case errors.Is(err, errNoLeader):
-			refuse(w, http.StatusMisdirectedRequest, err)
-		case err != nil:
-			refuse(w, http.StatusUnprocessableEntity, err)
-		default:
-			_ = json.NewEncoder(w).Encode(a) // The peer detects a truncated response.
+	for _, detail := range s.Details() {
+		if info, ok := detail.(*pb.ErrorInfo); ok {
+			return &remoteError{entity.ErrorFromProto(info)}
 		}
 	}
-}
-
-// A stream is an upgraded HTTP request. It carries frames from client to server, each prefixed with a
-// 4-byte length.
-const streamMethod, streamProtocol = "PATCH", "kith/1"
-
-// openStream opens a stream and returns it with the response headers. The stream is closed when ctx is
-// done.
-func (l *transport) openStream(ctx context.Context, to address, path string, timeout time.Duration) (io.ReadWriteCloser, http.Header, error) {
-	opening, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
-	resp, err := l.request(opening, to, streamMethod, path, nil)
-	if err != nil {
-		return nil, nil, err
-	}
-	conn, ok := resp.Body.(io.ReadWriteCloser)
-	if !ok {
-		return nil, nil, errors.Join(errors.New("the peer did not upgrade the connection to a stream"), resp.Body.Close())
-	}
-	context.AfterFunc(ctx, func() { _ = conn.Close() }) // Closing unblocks the writer.
-	return conn, resp.Header, nil
-}
-
-// readStream accepts a stream and calls take for each frame until ctx is done or the stream fails. If
-// silence is not zero, it is the idle timeout. A frame is valid only until take returns.
-func readStream(ctx context.Context, w http.ResponseWriter, index uint64, silence time.Duration, take func(frame []byte) error) {
-	conn, buffered, err := http.NewResponseController(w).Hijack()
-	if err != nil {
-		return
-	}
-	defer conn.Close()                                      //nolint:errcheck // There is nothing to flush.
-	defer context.AfterFunc(ctx, func() { conn.Close() })() //nolint:errcheck // Closing unblocks the read.
-	_ = conn.SetDeadline(time.Time{})                       // If this fails, so does the read.
-	_, err = fmt.Fprintf(conn, "HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: %s\r\n%s: %d\r\n\r\n", streamProtocol, indexField, index)
-	const keptBytes = 1 << 20
-	in, frame := bufio.NewReaderSize(buffered, 64<<10), make([]byte, 4)
-	for err == nil {
-		if silence > 0 && in.Buffered() == 0 {
-			_ = conn.SetReadDeadline(time.Now().Add(silence)) // If this fails, so does the read.
-		}
-		if _, err = io.ReadFull(in, frame[:4]); err != nil {
-			return
-		}
-		size := int(binary.BigEndian.Uint32(frame[:4]))
-		if size > maxFrameBytes {
-			return
-		}
-		if size > cap(frame) || cap(frame) > keptBytes {
-			frame = make([]byte, max(4, size))
-		}
-		if _, err = io.ReadFull(in, frame[:size]); err == nil {
-			err = take(frame[:size])
+	for _, rejection := range []error{errWrongKey, errStorageFormatMismatch} { // gRPC keeps only the text of a handshake error.
+		if strings.Contains(s.Message(), rejection.Error()) {
+			return rejection
 		}
 	}
-}
-
-// appendFrame appends a length-prefixed frame to b, calling fill to append the payload.
-func appendFrame(b []byte, fill func([]byte) ([]byte, error)) ([]byte, error) {
-	start := len(b)
-	filled, err := fill(append(b, 0, 0, 0, 0))
-	if err != nil {
-		return b, err
+	_, cause, _ := strings.Cut(s.Message(), "Error while dialing: ")
+	if cause == "" {
+		return errors.New(s.Message())
 	}
-	binary.BigEndian.PutUint32(filled[start:], uint32(len(filled)-start-4))
-	return filled, nil
+	return errors.New(strings.TrimSuffix(cause, `"`))
 }

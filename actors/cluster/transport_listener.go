@@ -1,48 +1,56 @@
 package cluster
 
 import (
-	"context"
-	"crypto/tls"
+	"errors"
 	"net"
-	"net/http"
 	"net/netip"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
 const (
-	// maxUnauthenticated limits peer connections that have not finished the handshake.
+	// maxUnauthenticated limits inbound connections that have not proved a known key.
 	maxUnauthenticated = 128
+	// maxUnauthenticatedBytes limits what such a connection can send. It fits the handshakes and a few
+	// join requests.
+	maxUnauthenticatedBytes = 64 << 10
 	// maxPendingJoins limits concurrent join requests from unauthenticated peers, because each request
-	// uses one of the leader's member connections.
+	// makes a call to the leader.
 	maxPendingJoins = 8
+
+	// Each node and gateway opens two connections. Nodes have a reserve for connections that are closing.
+	maxNodeConnections, maxGatewayConnections = 4 * maxMembers, 2 * maxGateways
 )
 
-// peerListener accepts connections from other nodes. Unauthenticated connections have a separate
-// limit, so they cannot lock members out. At that limit it closes the oldest connection of the
-// address that has the most.
+// peerListener accepts connections from nodes and gateways. Each role has a separate limit, so that
+// neither unauthenticated peers nor gateways can lock nodes out. At maxUnauthenticated, it closes the
+// oldest connection of the address that has the most.
 type peerListener struct {
 	net.Listener
-	members chan struct{} // semaphore for authenticated connections
-	joins   chan struct{} // semaphore for join requests
+	roleOf func(keyPin) role
+	joins  chan struct{} // semaphore for join requests
 
-	mu              sync.Mutex  // guards unauthenticated and peerConn.member
-	unauthenticated []*peerConn // oldest first
+	mu    sync.Mutex                // guards conns, and peerConn.pin and role
+	conns [roleNode + 1][]*peerConn // by role, oldest first
 }
 
-// peerConn is an inbound connection from another node.
+// peerConn is an inbound connection.
 type peerConn struct {
 	net.Conn
 	listener *peerListener
 	from     netip.Addr
-	member   bool // holds a slot in listener.members
+	pin      keyPin
+	role     role
+
+	expiry        *time.Timer // closes the connection unless it authenticates
+	authenticated atomic.Bool
+	received      int // bytes read while unauthenticated
 }
 
-type peerConnKey struct{}
-
-func newPeerListener(l net.Listener) *peerListener {
-	return &peerListener{Listener: l, members: make(chan struct{}, maxConnections), joins: make(chan struct{}, maxPendingJoins)}
+func newPeerListener(l net.Listener, roleOf func(keyPin) role) *peerListener {
+	return &peerListener{Listener: l, roleOf: roleOf, joins: make(chan struct{}, maxPendingJoins)}
 }
 
 // Accept implements net.Listener.
@@ -52,6 +60,7 @@ func (p *peerListener) Accept() (net.Conn, error) {
 		return nil, err
 	}
 	pc := &peerConn{Conn: conn, listener: p, from: conn.RemoteAddr().(*net.TCPAddr).AddrPort().Addr()}
+	pc.expiry = time.AfterFunc(rpcTimeout, func() { _ = conn.Close() }) // gRPC then closes pc.
 	if evicted := p.add(pc); evicted != nil {
 		_ = evicted.Close() // Closing unblocks the reader.
 	}
@@ -63,75 +72,77 @@ func (p *peerListener) Accept() (net.Conn, error) {
 func (p *peerListener) add(pc *peerConn) (evicted *peerConn) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.unauthenticated = append(p.unauthenticated, pc); len(p.unauthenticated) <= maxUnauthenticated {
+	all := append(p.conns[roleUnauthenticated], pc)
+	if p.conns[roleUnauthenticated] = all; len(all) <= maxUnauthenticated {
 		return nil
 	}
-	from, limit := map[netip.Addr]int{}, 0
-	for _, s := range p.unauthenticated {
-		from[s.from]++
-		limit = max(limit, from[s.from])
+	from, most := map[netip.Addr]int{}, 0
+	for _, c := range all {
+		from[c.from]++
+		most = max(most, from[c.from])
 	}
-	evicted = p.unauthenticated[slices.IndexFunc(p.unauthenticated, func(s *peerConn) bool { return from[s.from] == limit })]
+	evicted = all[slices.IndexFunc(all, func(c *peerConn) bool { return from[c.from] == most })]
 	p.drop(evicted)
 	return evicted
 }
 
-// drop removes pc from the unauthenticated list and reports whether it was there. The caller must hold
-// p.mu.
+// drop stops tracking pc, and reports whether it was tracked. The caller must hold p.mu.
 func (p *peerListener) drop(pc *peerConn) bool {
-	i := slices.Index(p.unauthenticated, pc)
+	i := slices.Index(p.conns[pc.role], pc)
 	if i >= 0 {
-		p.unauthenticated = slices.Delete(p.unauthenticated, i, i+1)
+		p.conns[pc.role] = slices.Delete(p.conns[pc.role], i, i+1)
 	}
 	return i >= 0
 }
 
-// withPeerConn implements http.Server.ConnContext.
-func withPeerConn(ctx context.Context, c net.Conn) context.Context {
-	return context.WithValue(ctx, peerConnKey{}, c.(*tls.Conn).NetConn())
-}
-
-// admit marks a request's connection as authenticated. It returns false if no slot becomes free in time.
-// This cannot be done in tls.Config.VerifyConnection, which runs before the peer has proved possession of
-// its key.
-func (p *peerListener) admit(ctx context.Context) bool {
-	pc := ctx.Value(peerConnKey{}).(*peerConn)
-	p.mu.Lock()
-	known := pc.member
-	p.mu.Unlock()
-	if known {
-		return true
-	}
-	select {
-	case p.members <- struct{}{}:
-	case <-ctx.Done():
-		return false
-	case <-time.After(connectTimeout):
-		return false
-	}
+// closeOutdated closes the connections whose key has been revoked or added since their handshake.
+func (p *peerListener) closeOutdated() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if pc.member = p.drop(pc); !pc.member { // The connection was closed in the meantime.
-		<-p.members
+	for _, pc := range slices.Concat(p.conns[roleUnauthenticated], p.conns[roleGateway]) {
+		if p.roleOf(pc.pin) != pc.role {
+			_ = pc.Conn.Close() // gRPC then closes pc.
+		}
 	}
-	return pc.member
+}
+
+// authenticate records the key that the peer has proved, and returns its role.
+func (pc *peerConn) authenticate(pin keyPin) (role, error) {
+	p := pc.listener
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	pc.pin = pin
+	role := p.roleOf(pin)
+	switch open := len(p.conns[role]); {
+	case role == roleUnauthenticated:
+		return role, nil
+	case role == roleNode && open >= maxNodeConnections, role == roleGateway && open >= maxGatewayConnections:
+		return role, errors.New("too many connections")
+	case !p.drop(pc):
+		return role, net.ErrClosed
+	}
+	pc.role, p.conns[role] = role, append(p.conns[role], pc)
+	pc.expiry.Stop()
+	pc.authenticated.Store(true)
+	return role, nil
+}
+
+// Read implements net.Conn.
+func (pc *peerConn) Read(b []byte) (int, error) {
+	n, err := pc.Conn.Read(b)
+	if !pc.authenticated.Load() {
+		if pc.received += n; pc.received > maxUnauthenticatedBytes {
+			return 0, errors.New("too much data from an unauthenticated peer")
+		}
+	}
+	return n, err
 }
 
 // Close implements net.Conn.
 func (pc *peerConn) Close() error {
+	pc.expiry.Stop()
 	pc.listener.mu.Lock()
-	if pc.listener.drop(pc); pc.member {
-		pc.member = false
-		<-pc.listener.members
-	}
+	pc.listener.drop(pc)
 	pc.listener.mu.Unlock()
 	return pc.Conn.Close()
-}
-
-// limitUnauthenticated sets short deadlines and disables keep-alive for an unauthenticated request.
-func limitUnauthenticated(w http.ResponseWriter) {
-	w.Header().Set("Connection", "close")
-	c := http.NewResponseController(w)
-	_ = c.SetReadDeadline(time.Now().Add(connectTimeout)) // If this fails, so does the read.
-	_ = c.SetWriteDeadline(time.Now().Add(rpcTimeout))    // If this fails, so does the write.
 }

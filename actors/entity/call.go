@@ -75,6 +75,10 @@ type Call struct {
 	RequestID string // optional idempotency key, chosen by the client
 	Req       proto.Message
 
+	// Traceparent identifies the call's span, in the format of W3C Trace Context. It is empty unless the
+	// call is sampled for tracing.
+	Traceparent string
+
 	// Canceled reports whether the caller has disconnected, so that a query need not be run. It
 	// may be nil, and is not used for commands.
 	Canceled func() bool

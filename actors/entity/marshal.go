@@ -9,11 +9,13 @@ import (
 // This file encodes calls and events for transfer between nodes. Call.Canceled is local to a process, and
 // is not encoded.
 
-func encodeRef(r Ref) *pb.PeerRef {
+// Proto returns the address as a message between nodes.
+func (r Ref) Proto() *pb.PeerRef {
 	return &pb.PeerRef{Tenant: uint32(r.Tenant), Kind: r.Kind, Id: r.ID}
 }
 
-func decodeRef(e *pb.PeerRef) Ref { return Ref{Tenant(e.GetTenant()), e.GetKind(), e.GetId()} }
+// RefFromProto is the inverse of Ref.Proto.
+func RefFromProto(e *pb.PeerRef) Ref { return Ref{Tenant(e.GetTenant()), e.GetKind(), e.GetId()} }
 
 // Marshal encodes a call.
 func (c *Call) Marshal() ([]byte, error) {
@@ -22,8 +24,8 @@ func (c *Call) Marshal() ([]byte, error) {
 		return nil, fmt.Errorf("encode the request of %s: %w", c.Method.Name, err)
 	}
 	return (&pb.PeerCall{
-		Method: c.Method.Name, To: encodeRef(c.To), User: c.Caller.User, UserNumber: c.Caller.Number,
-		Device: c.Caller.Device, Limited: c.Caller.Limited, RequestId: c.RequestID, Request: request,
+		Method: c.Method.Name, To: c.To.Proto(), User: c.Caller.User, UserNumber: c.Caller.Number,
+		Device: c.Caller.Device, Limited: c.Caller.Limited, RequestId: c.RequestID, Request: request, Traceparent: c.Traceparent,
 	}).MarshalVT()
 }
 
@@ -38,7 +40,7 @@ func (r *Registry) UnmarshalCall(b []byte) (*Call, error) {
 	if m == nil {
 		return nil, ErrMethodNotFound
 	}
-	c := &Call{Method: m, To: decodeRef(carried.To), RequestID: carried.RequestId, Req: m.New()}
+	c := &Call{Method: m, To: RefFromProto(carried.To), RequestID: carried.RequestId, Req: m.New(), Traceparent: carried.Traceparent}
 	c.Caller = Caller{Tenant: c.To.Tenant, User: carried.User, Number: carried.UserNumber, Device: carried.Device, Limited: carried.Limited}
 	if err := c.Req.(Message).UnmarshalVT(carried.Request); err != nil {
 		return nil, fmt.Errorf("decode the request of %s: %w", m.Name, err)
@@ -49,7 +51,7 @@ func (r *Registry) UnmarshalCall(b []byte) (*Call, error) {
 // Marshal encodes an event or a signal, with its audience.
 func (e *Event) Marshal() ([]byte, error) {
 	carried := &pb.PeerEvent{
-		Of: encodeRef(e.Ref), Type: e.Type.Number, Seq: e.Seq, Revision: e.Revision, At: e.At, By: e.By, Unreadable: e.Body == nil,
+		Of: e.Ref.Proto(), Type: e.Type.Number, Seq: e.Seq, Revision: e.Revision, At: e.At, By: e.By, Unreadable: e.Body == nil,
 		Class: e.header.class, Ordinal: e.header.ordinal, Prev: e.header.prev, Author: e.header.by, KeyId: e.header.keyID, Leaving: e.LastFor,
 		Stub: e.Stubbed,
 	}
@@ -73,7 +75,7 @@ func (r *Registry) UnmarshalEvent(b []byte) (*Event, error) {
 		return nil, fmt.Errorf("decode an event: %w", err)
 	}
 	e := &Event{
-		Ref: decodeRef(carried.Of), Seq: carried.Seq, Revision: carried.Revision, At: carried.At, By: carried.By, LastFor: carried.Leaving,
+		Ref: RefFromProto(carried.Of), Seq: carried.Seq, Revision: carried.Revision, At: carried.At, By: carried.By, LastFor: carried.Leaving,
 		Type: r.events.byNumber[carried.Type], Stubbed: carried.Stub,
 	}
 	e.header = header{

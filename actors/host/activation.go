@@ -62,6 +62,8 @@ type Job struct {
 
 	heldAt time.Duration // Clock.Elapsed when the job was held
 	took   time.Duration // time spent in Steps and asks so far
+
+	timeline *Timeline // nil unless the call is sampled for tracing
 }
 
 // IsTell reports whether the job delivers a tell.
@@ -173,6 +175,7 @@ func (a *Activation) run(j *Job) bool {
 	if ended-began > slowStep && env.Policy != nil {
 		c.budgets.charge(j, env.Policy, ended-began, ended)
 	}
+	j.timeline.recordStep(env.SystemTime, ended-began)
 	if j.took += ended - began; out.Asks != nil {
 		a.suspend(j, spent, out.Asks)
 		return false

@@ -164,6 +164,7 @@ func (c *Core) Release(g *Group) {
 		if it.activation != nil {
 			it.activation.durable.Store(it.out.Version)
 		}
+		c.finishTimeline(it.job)
 		if it.job != nil && it.job.done != nil && !g.shared {
 			c.result(it.job.done, it.result())
 		}

@@ -157,6 +157,9 @@ type Config struct {
 	// RestoredAt is when the store was created or last restored, in Unix seconds.
 	RestoredAt int64
 
+	// OnTrace, if set, receives the timeline of each command that has a Traceparent. It must not block.
+	OnTrace func(*entity.Call, Timeline)
+
 	// Observe, if set, receives every outcome before it is durable, so that the simulation can compare it
 	// with its model. a and j are nil for writes made outside a Step.
 	Observe func(a *Activation, j *Job, env entity.Env, out *entity.Outcome)
@@ -288,6 +291,7 @@ func (c *Core) command(j *Job) (r entity.Result, now bool) {
 	if call.Method.Pace != 0 && !c.throttle.take(call, c.Clock.Elapsed()) {
 		return entity.Result{Reply: call.Method.NewReply()}, true
 	}
+	c.startTimeline(j)
 	switch {
 	case c.full() && !call.Method.Frees:
 		r = c.overloaded(errDiskNearlyFull)

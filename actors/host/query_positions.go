@@ -26,6 +26,12 @@ func (r *Replica) Published(entity.Ref) uint64 { return r.published.Load() }
 // recent conversations, and the logs in heard, which maps each log to the last seq that the device
 // received. It calls done from another goroutine. For gone, see Positions.
 func (r *Replica) InitialPositions(viewer entity.Caller, gone func() bool, heard map[entity.Ref]uint64, done func(entity.InitialPositions)) {
+	r.GatewayPositions(viewer, gone, heard, false, done)
+}
+
+// GatewayPositions is InitialPositions for a device that is connected elsewhere. tellsPending is
+// CallResult.TellsPending of the call that connected it.
+func (r *Replica) GatewayPositions(viewer entity.Caller, gone func() bool, heard map[entity.Ref]uint64, tellsPending bool, done func(entity.InitialPositions)) {
 	fail := func(err *entity.Error) {
 		done(entity.InitialPositions{Positions: []entity.Position{{Ref: viewer.Ref(), Err: err}}})
 	}
@@ -40,7 +46,7 @@ func (r *Replica) InitialPositions(viewer entity.Caller, gone func() bool, heard
 				fail(refusal)
 				return
 			}
-			done(r.initialPositions(viewer, heard, pol, all))
+			done(r.initialPositions(viewer, heard, pol, all && !tellsPending))
 		})
 	})
 }

@@ -91,6 +91,7 @@ type PeerCall struct {
 	RequestId     string                 `protobuf:"bytes,6,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	Request       []byte                 `protobuf:"bytes,7,opt,name=request,proto3" json:"request,omitempty"`
 	Limited       bool                   `protobuf:"varint,8,opt,name=limited,proto3" json:"limited,omitempty"`
+	Traceparent   string                 `protobuf:"bytes,9,opt,name=traceparent,proto3" json:"traceparent,omitempty"` // See entity.Call.Traceparent.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -179,6 +180,13 @@ func (x *PeerCall) GetLimited() bool {
 		return x.Limited
 	}
 	return false
+}
+
+func (x *PeerCall) GetTraceparent() string {
+	if x != nil {
+		return x.Traceparent
+	}
+	return ""
 }
 
 // PeerAsks is a batch of queries for one store. See actors/entity/ask_batch.go.
@@ -814,152 +822,6 @@ func (x *PeerOutcome) GetAudiences() []uint32 {
 	return nil
 }
 
-// A PeerMessage is sent between nodes outside the replicated log.
-type PeerMessage struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Heartbeat     []byte                 `protobuf:"bytes,1,opt,name=heartbeat,proto3" json:"heartbeat,omitempty"` // As JSON.
-	Moves         []*PeerPresence        `protobuf:"bytes,2,rep,name=moves,proto3" json:"moves,omitempty"`
-	Signals       [][]byte               `protobuf:"bytes,3,rep,name=signals,proto3" json:"signals,omitempty"`    // Each is a PeerEvent.
-	After         uint64                 `protobuf:"varint,4,opt,name=after,proto3" json:"after,omitempty"`       // The entry of the log that comes before the signals.
-	Complete      bool                   `protobuf:"varint,5,opt,name=complete,proto3" json:"complete,omitempty"` // The initial presence snapshot for this stream is complete.
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *PeerMessage) Reset() {
-	*x = PeerMessage{}
-	mi := &file_actors_pb_peer_proto_msgTypes[9]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *PeerMessage) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*PeerMessage) ProtoMessage() {}
-
-func (x *PeerMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_pb_peer_proto_msgTypes[9]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use PeerMessage.ProtoReflect.Descriptor instead.
-func (*PeerMessage) Descriptor() ([]byte, []int) {
-	return file_actors_pb_peer_proto_rawDescGZIP(), []int{9}
-}
-
-func (x *PeerMessage) GetHeartbeat() []byte {
-	if x != nil {
-		return x.Heartbeat
-	}
-	return nil
-}
-
-func (x *PeerMessage) GetMoves() []*PeerPresence {
-	if x != nil {
-		return x.Moves
-	}
-	return nil
-}
-
-func (x *PeerMessage) GetSignals() [][]byte {
-	if x != nil {
-		return x.Signals
-	}
-	return nil
-}
-
-func (x *PeerMessage) GetAfter() uint64 {
-	if x != nil {
-		return x.After
-	}
-	return 0
-}
-
-func (x *PeerMessage) GetComplete() bool {
-	if x != nil {
-		return x.Complete
-	}
-	return false
-}
-
-// A PeerPresence reports that a user connected to a node, entered a room, or left either.
-type PeerPresence struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Tenant        uint32                 `protobuf:"varint,1,opt,name=tenant,proto3" json:"tenant,omitempty"`
-	User          string                 `protobuf:"bytes,2,opt,name=user,proto3" json:"user,omitempty"`
-	Room          uint64                 `protobuf:"fixed64,3,opt,name=room,proto3" json:"room,omitempty"`
-	Left          bool                   `protobuf:"varint,4,opt,name=left,proto3" json:"left,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *PeerPresence) Reset() {
-	*x = PeerPresence{}
-	mi := &file_actors_pb_peer_proto_msgTypes[10]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *PeerPresence) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*PeerPresence) ProtoMessage() {}
-
-func (x *PeerPresence) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_pb_peer_proto_msgTypes[10]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use PeerPresence.ProtoReflect.Descriptor instead.
-func (*PeerPresence) Descriptor() ([]byte, []int) {
-	return file_actors_pb_peer_proto_rawDescGZIP(), []int{10}
-}
-
-func (x *PeerPresence) GetTenant() uint32 {
-	if x != nil {
-		return x.Tenant
-	}
-	return 0
-}
-
-func (x *PeerPresence) GetUser() string {
-	if x != nil {
-		return x.User
-	}
-	return ""
-}
-
-func (x *PeerPresence) GetRoom() uint64 {
-	if x != nil {
-		return x.Room
-	}
-	return 0
-}
-
-func (x *PeerPresence) GetLeft() bool {
-	if x != nil {
-		return x.Left
-	}
-	return false
-}
-
 var File_actors_pb_peer_proto protoreflect.FileDescriptor
 
 const file_actors_pb_peer_proto_rawDesc = "" +
@@ -968,7 +830,7 @@ const file_actors_pb_peer_proto_rawDesc = "" +
 	"\aPeerRef\x12\x16\n" +
 	"\x06tenant\x18\x01 \x01(\rR\x06tenant\x12!\n" +
 	"\x04kind\x18\x02 \x01(\x0e2\r.kith.v1.KindR\x04kind\x12\x0e\n" +
-	"\x02id\x18\x03 \x01(\x06R\x02id\"\xe4\x01\n" +
+	"\x02id\x18\x03 \x01(\x06R\x02id\"\x86\x02\n" +
 	"\bPeerCall\x12\x16\n" +
 	"\x06method\x18\x01 \x01(\tR\x06method\x12 \n" +
 	"\x02to\x18\x02 \x01(\v2\x10.kith.v1.PeerRefR\x02to\x12\x12\n" +
@@ -979,7 +841,8 @@ const file_actors_pb_peer_proto_rawDesc = "" +
 	"\n" +
 	"request_id\x18\x06 \x01(\tR\trequestId\x12\x18\n" +
 	"\arequest\x18\a \x01(\fR\arequest\x12\x18\n" +
-	"\alimited\x18\b \x01(\bR\alimited\"o\n" +
+	"\alimited\x18\b \x01(\bR\alimited\x12 \n" +
+	"\vtraceparent\x18\t \x01(\tR\vtraceparent\"o\n" +
 	"\bPeerAsks\x12$\n" +
 	"\x04asks\x18\x01 \x03(\v2\x10.kith.v1.PeerAskR\x04asks\x12\x16\n" +
 	"\x06budget\x18\x02 \x01(\rR\x06budget\x12%\n" +
@@ -1038,18 +901,7 @@ const file_actors_pb_peer_proto_rawDesc = "" +
 	"\aawaited\x18\b \x01(\bR\aawaited\x12\x16\n" +
 	"\x06events\x18\t \x03(\fR\x06events\x12\x1c\n" +
 	"\taudiences\x18\n" +
-	" \x03(\rR\taudiencesJ\x04\b\x04\x10\a\"\xa4\x01\n" +
-	"\vPeerMessage\x12\x1c\n" +
-	"\theartbeat\x18\x01 \x01(\fR\theartbeat\x12+\n" +
-	"\x05moves\x18\x02 \x03(\v2\x15.kith.v1.PeerPresenceR\x05moves\x12\x18\n" +
-	"\asignals\x18\x03 \x03(\fR\asignals\x12\x14\n" +
-	"\x05after\x18\x04 \x01(\x04R\x05after\x12\x1a\n" +
-	"\bcomplete\x18\x05 \x01(\bR\bcomplete\"b\n" +
-	"\fPeerPresence\x12\x16\n" +
-	"\x06tenant\x18\x01 \x01(\rR\x06tenant\x12\x12\n" +
-	"\x04user\x18\x02 \x01(\tR\x04user\x12\x12\n" +
-	"\x04room\x18\x03 \x01(\x06R\x04room\x12\x12\n" +
-	"\x04left\x18\x04 \x01(\bR\x04leftB\x14\xa0\xb6\x18\x01Z\x0ekith/actors/pbb\x06proto3"
+	" \x03(\rR\taudiencesJ\x04\b\x04\x10\aB\x14\xa0\xb6\x18\x01Z\x0ekith/actors/pbb\x06proto3"
 
 var (
 	file_actors_pb_peer_proto_rawDescOnce sync.Once
@@ -1063,40 +915,37 @@ func file_actors_pb_peer_proto_rawDescGZIP() []byte {
 	return file_actors_pb_peer_proto_rawDescData
 }
 
-var file_actors_pb_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
+var file_actors_pb_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
 var file_actors_pb_peer_proto_goTypes = []any{
-	(*PeerRef)(nil),      // 0: kith.v1.PeerRef
-	(*PeerCall)(nil),     // 1: kith.v1.PeerCall
-	(*PeerAsks)(nil),     // 2: kith.v1.PeerAsks
-	(*PeerAsk)(nil),      // 3: kith.v1.PeerAsk
-	(*PeerAnswers)(nil),  // 4: kith.v1.PeerAnswers
-	(*PeerAnswer)(nil),   // 5: kith.v1.PeerAnswer
-	(*PeerEvent)(nil),    // 6: kith.v1.PeerEvent
-	(*PeerEntry)(nil),    // 7: kith.v1.PeerEntry
-	(*PeerOutcome)(nil),  // 8: kith.v1.PeerOutcome
-	(*PeerMessage)(nil),  // 9: kith.v1.PeerMessage
-	(*PeerPresence)(nil), // 10: kith.v1.PeerPresence
-	(Kind)(0),            // 11: kith.v1.Kind
-	(*ErrorInfo)(nil),    // 12: kith.v1.ErrorInfo
-	(Class)(0),           // 13: kith.v1.Class
+	(*PeerRef)(nil),     // 0: kith.v1.PeerRef
+	(*PeerCall)(nil),    // 1: kith.v1.PeerCall
+	(*PeerAsks)(nil),    // 2: kith.v1.PeerAsks
+	(*PeerAsk)(nil),     // 3: kith.v1.PeerAsk
+	(*PeerAnswers)(nil), // 4: kith.v1.PeerAnswers
+	(*PeerAnswer)(nil),  // 5: kith.v1.PeerAnswer
+	(*PeerEvent)(nil),   // 6: kith.v1.PeerEvent
+	(*PeerEntry)(nil),   // 7: kith.v1.PeerEntry
+	(*PeerOutcome)(nil), // 8: kith.v1.PeerOutcome
+	(Kind)(0),           // 9: kith.v1.Kind
+	(*ErrorInfo)(nil),   // 10: kith.v1.ErrorInfo
+	(Class)(0),          // 11: kith.v1.Class
 }
 var file_actors_pb_peer_proto_depIdxs = []int32{
-	11, // 0: kith.v1.PeerRef.kind:type_name -> kith.v1.Kind
+	9,  // 0: kith.v1.PeerRef.kind:type_name -> kith.v1.Kind
 	0,  // 1: kith.v1.PeerCall.to:type_name -> kith.v1.PeerRef
 	3,  // 2: kith.v1.PeerAsks.asks:type_name -> kith.v1.PeerAsk
 	5,  // 3: kith.v1.PeerAnswers.answers:type_name -> kith.v1.PeerAnswer
-	12, // 4: kith.v1.PeerAnswers.failure:type_name -> kith.v1.ErrorInfo
-	12, // 5: kith.v1.PeerAnswer.error:type_name -> kith.v1.ErrorInfo
+	10, // 4: kith.v1.PeerAnswers.failure:type_name -> kith.v1.ErrorInfo
+	10, // 5: kith.v1.PeerAnswer.error:type_name -> kith.v1.ErrorInfo
 	0,  // 6: kith.v1.PeerEvent.of:type_name -> kith.v1.PeerRef
-	13, // 7: kith.v1.PeerEvent.class:type_name -> kith.v1.Class
+	11, // 7: kith.v1.PeerEvent.class:type_name -> kith.v1.Class
 	8,  // 8: kith.v1.PeerEntry.outcomes:type_name -> kith.v1.PeerOutcome
-	12, // 9: kith.v1.PeerOutcome.error:type_name -> kith.v1.ErrorInfo
-	10, // 10: kith.v1.PeerMessage.moves:type_name -> kith.v1.PeerPresence
-	11, // [11:11] is the sub-list for method output_type
-	11, // [11:11] is the sub-list for method input_type
-	11, // [11:11] is the sub-list for extension type_name
-	11, // [11:11] is the sub-list for extension extendee
-	0,  // [0:11] is the sub-list for field type_name
+	10, // 9: kith.v1.PeerOutcome.error:type_name -> kith.v1.ErrorInfo
+	10, // [10:10] is the sub-list for method output_type
+	10, // [10:10] is the sub-list for method input_type
+	10, // [10:10] is the sub-list for extension type_name
+	10, // [10:10] is the sub-list for extension extendee
+	0,  // [0:10] is the sub-list for field type_name
 }
 
 func init() { file_actors_pb_peer_proto_init() }
@@ -1112,7 +961,7 @@ func file_actors_pb_peer_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_pb_peer_proto_rawDesc), len(file_actors_pb_peer_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   11,
+			NumMessages:   9,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -320,6 +320,30 @@ func (keys policyKeys) profile(name string) Policy {
 	return p
 }
 
+// Overrides returns the values that differ from the profile's, by key name. Durations are in
+// nanoseconds, and booleans are 0 or 1.
+func (p *Policy) Overrides() map[string]int64 {
+	overrides := map[string]int64{}
+	for _, k := range allKeys {
+		if n := p.values[k.number]; n != k.value(p.Name) {
+			overrides[k.Name] = n
+		}
+	}
+	return overrides
+}
+
+// WithOverrides returns a profile's policy with the result of Policy.Overrides applied. It ignores
+// unknown keys, which a newer version may have declared.
+func WithOverrides(profile string, overrides map[string]int64) *Policy {
+	p := allKeys.profile(profile)
+	for _, k := range allKeys {
+		if n, ok := overrides[k.Name]; ok {
+			p.values[k.number] = n
+		}
+	}
+	return &p
+}
+
 // Validate returns the errors of all invalid values, joined.
 func (p Policy) Validate() error { return allKeys.validate(&p) }
 

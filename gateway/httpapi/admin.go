@@ -175,16 +175,20 @@ type EraseResult struct {
 // A ClusterRequest is the body of POST /admin/cluster/do.
 type ClusterRequest struct {
 	Do     string `json:"do"`
-	Name   string `json:"name,omitempty"`   // node to remove or to make the leader
+	Name   string `json:"name,omitempty"`   // node to remove or to make the leader, or the ID of the invitation to revoke
 	Listen string `json:"listen,omitempty"` // cluster listen address, used for the first invitation
 }
 
 // Values of ClusterRequest.Do.
-const ClusterInvite, ClusterCheck, ClusterRemove, ClusterLead = "invite", "check", "remove", "lead"
+const (
+	ClusterInvite, ClusterCheck, ClusterRemove, ClusterLead = "invite", "check", "remove", "lead"
+	ClusterInviteGateway, ClusterRevoke                     = "invite_gateway", "revoke"
+)
 
-// An Invitation is the response to ClusterInvite.
+// An Invitation is the response to ClusterInvite and ClusterInviteGateway.
 type Invitation struct {
-	Join string `json:"join"` // the value of the setting cluster.join
+	Join string `json:"join"`         // the value of the setting cluster.join
+	ID   string `json:"id,omitempty"` // identifies a gateway invitation for ClusterRevoke
 }
 
 func changeCluster(a Admin, body []byte) (any, error) {

@@ -61,6 +61,10 @@ var (
 		"the charset must be utf-8")
 	errNotAcceptable = entity.DefineError(entity.Unsupported, "not_acceptable",
 		"the Accept header must allow {supported}")
+	errNodeLost = entity.DefineError(entity.Unknown, "node_lost",
+		"the gateway lost its connection to the server, so the request may have taken effect; retry with the same request_id")
+	errNotOnGateway = entity.DefineError(entity.Denied, "not_on_gateway",
+		"this is a gateway; run operator commands on a node, and read /metrics with the token in operator.metrics_token_file")
 	errMetricsTokenRequired = entity.DefineError(entity.Unauthorized, "metrics_token_required",
 		"metrics are available only on the operator socket {socket}, or with the token in operator.metrics_token_file")
 	errOperatorSocketRequired = entity.DefineError(entity.Denied, "operator_socket_required",

@@ -51,7 +51,7 @@ type InternalDeps struct {
 		prometheus.Gatherer
 	}
 	Brief   prometheus.Gatherer // the subset served at /metrics?brief; nil means all metrics
-	Admin   Admin
+	Admin   Admin               // nil on a gateway, which has no operator socket
 	Console Console
 	Version string // release version
 	Log     *slog.Logger
@@ -101,7 +101,9 @@ func NewInternal(deps InternalDeps) (*InternalServer, error) {
 		profiles + "symbol":  fasthttpadaptor.NewFastHTTPHandlerFunc(pprof.Symbol),
 		profiles + "trace":   fasthttpadaptor.NewFastHTTPHandlerFunc(pprof.Trace),
 	}
-	i.acts = i.actions()
+	if deps.Admin != nil {
+		i.acts = i.actions()
+	}
 	if err := i.addConsole(); err != nil {
 		return nil, fmt.Errorf("load console: %w", err)
 	}

@@ -188,6 +188,9 @@ func (i *InternalServer) operatorOnly(ctx *fasthttp.RequestCtx, path string) *Pr
 	default:
 		p = ProblemOf(errOperatorSocketRequired.With(i.deps.Socket, path))
 	}
+	if i.deps.Admin == nil {
+		return ProblemOf(errNotOnGateway)
+	}
 	ctx.Response.Header.Set(socketHeader, i.deps.Socket)
 	return p
 }

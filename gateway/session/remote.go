@@ -114,6 +114,28 @@ func (h *Hub) SignalsLost() {
 	h.flush()
 }
 
+// ReachesBeyondAudience reports whether Published can use e even if none of its Audience.Users has a session.
+func (*Hub) ReachesBeyondAudience(e *entity.Event) bool {
+	return e.Audience.Subscribers || affectsCard(e)
+}
+
+// RefreshCard updates the subscribers of a user's card, because the user's presence may have changed. A
+// gateway calls it instead of ApplyRemotePresence, so it need not track the users of the whole cluster.
+func (h *Hub) RefreshCard(t entity.Tenant, user string) {
+	if h.cards.count.Load() > 0 {
+		h.cards.markChanged(userKey{t, entity.UserNumber(t, user)})
+	}
+}
+
+// RefreshAllCards is RefreshCard for all users.
+func (h *Hub) RefreshAllCards() {
+	h.cards.mu.Lock()
+	defer h.cards.mu.Unlock()
+	for k := range h.cards.of {
+		h.cards.changed[k] = struct{}{}
+	}
+}
+
 // DisconnectAll ends all sessions, so that their clients connect to another node.
 func (h *Hub) DisconnectAll() {
 	h.each(func(s *Session) { s.Disconnect(NoLeader) })

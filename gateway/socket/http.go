@@ -83,6 +83,7 @@ type httpHandoff struct {
 // httpListener is the net.Listener of the HTTP server.
 type httpListener struct {
 	backlog chan httpHandoff
+	tunnels chan net.Conn        // see Server.ServeTunnel
 	waiting *ratelimit.Addresses // counts the connections in backlog by address
 	ended   chan struct{}
 	end     sync.Once
@@ -100,7 +101,7 @@ const maxBacklogPerAddress = maxBacklog / 4
 func newHTTPListener(s *Server) *httpListener {
 	return &httpListener{
 		backlog: make(chan httpHandoff, maxBacklog), waiting: ratelimit.NewAddresses(maxBacklogPerAddress),
-		ended: make(chan struct{}), server: s,
+		tunnels: make(chan net.Conn), ended: make(chan struct{}), server: s,
 	}
 }
 
@@ -119,9 +120,24 @@ func (g *httpListener) Accept() (net.Conn, error) {
 			default:
 				return c, nil
 			}
+		case c := <-g.tunnels:
+			return c, nil
 		case <-g.ended:
 			return nil, net.ErrClosed
 		}
+	}
+}
+
+// ServeTunnel passes a connection from a cluster's gateway to the HTTP server. It blocks until the server
+// has accepted the connection or has stopped, or ctx is done.
+func (s *Server) ServeTunnel(ctx context.Context, c net.Conn) error {
+	select {
+	case s.httpListener.tunnels <- c:
+		return nil
+	case <-s.httpListener.ended:
+		return net.ErrClosed
+	case <-ctx.Done():
+		return ctx.Err()
 	}
 }
 

@@ -17,13 +17,14 @@ import (
 
 // commandLine declares the top-level commands.
 type commandLine struct {
-	Serve ServeCmd `cmd:"" help:"Run a server."`
-	Dev   DevCmd   `cmd:"" help:"Run a development server with simulated users."`
-	Token TokenCmd `cmd:"" help:"Issue a user token. Run this on the server's machine."`
-	Key   KeyCmd   `cmd:"" help:"Manage server keys (API keys for your backend)."`
-	Bot   BotCmd   `cmd:"" help:"Create, list and delete bots, and issue their tokens."`
-	Feed  FeedCmd  `cmd:"" help:"Replay an IRC log into a group and verify the resulting history."`
-	Load  LoadCmd  `cmd:"" help:"Run load tests and verify message delivery."`
+	Serve   ServeCmd   `cmd:"" help:"Run a server."`
+	Gateway GatewayCmd `cmd:"" help:"Run a stateless gateway, which holds client connections for a cluster."`
+	Dev     DevCmd     `cmd:"" help:"Run a development server with simulated users."`
+	Token   TokenCmd   `cmd:"" help:"Issue a user token. Run this on the server's machine."`
+	Key     KeyCmd     `cmd:"" help:"Manage server keys (API keys for your backend)."`
+	Bot     BotCmd     `cmd:"" help:"Create, list and delete bots, and issue their tokens."`
+	Feed    FeedCmd    `cmd:"" help:"Replay an IRC log into a group and verify the resulting history."`
+	Load    LoadCmd    `cmd:"" help:"Run load tests and verify message delivery."`
 
 	Tenant      TenantCmd      `cmd:"" help:"Create, change, suspend and delete tenants without a restart."`
 	Console     ConsoleCmd     `cmd:"" help:"Print a sign-in link for the web console."`
@@ -38,7 +39,7 @@ type commandLine struct {
 	Backup      BackupsCmd     `cmd:"" help:"Create, list and delete backups."`
 	Restore     RestoreCmd     `cmd:"" help:"Restore a backup into a new data directory."`
 	Encryption  EncryptionCmd  `cmd:"" help:"Inspect encryption at rest, and change its keys."`
-	Cluster     ClusterCmd     `cmd:"" help:"Add, inspect and remove cluster nodes."`
+	Cluster     ClusterCmd     `cmd:"" help:"Add, inspect and remove cluster nodes and gateways."`
 	Files       FilesCmd       `cmd:"" help:"Check file storage for missing and orphaned objects."`
 	Search      SearchCmd      `cmd:"" help:"Inspect or rebuild the search index."`
 	Erase       EraseCmd       `cmd:"" help:"Permanently delete a user and their data."`

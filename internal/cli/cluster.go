@@ -21,8 +21,9 @@ import (
 
 // ClusterCmd groups the cluster commands, which can be run on any node.
 type ClusterCmd struct {
-	Status  ClusterStatusCmd  `cmd:"" default:"withargs" help:"Show the nodes, the leader and the cluster's fault tolerance."`
-	Invite  ClusterInviteCmd  `cmd:"" help:"Create an invitation for a new node."`
+	Status  ClusterStatusCmd  `cmd:"" default:"withargs" help:"Show the nodes, the gateways, the leader and the cluster's fault tolerance."`
+	Invite  ClusterInviteCmd  `cmd:"" help:"Create an invitation for a new node, or for gateways."`
+	Revoke  ClusterRevokeCmd  `cmd:"" help:"Revoke a gateway invitation, and disconnect its gateways."`
 	Lead    ClusterLeadCmd    `cmd:"" help:"Transfer leadership to a node."`
 	Remove  ClusterRemoveCmd  `cmd:"" help:"Permanently remove a node from the cluster."`
 	Check   ClusterCheckCmd   `cmd:"" help:"Compare the stores of all nodes, row by row."`
@@ -98,36 +99,62 @@ func printCluster(out io.Writer, s cluster.Status, asJSON bool) error {
 			}
 			continue
 		}
-		state, backup := "ready", "none"
-		if !n.Ready {
-			state = "not ready"
-		}
+		backup := "none"
 		if !n.Backup.IsZero() {
 			backup = n.Backup.Local().Format("2006-01-02 15:04")
 		}
 		fmt.Fprintf(table, "%s\t%s\t%s\t%d\t%d\t%.0f GB\t%+d ms\t%s\t%s\t%s\n",
-			n.Name, n.Role, state, n.Behind, n.Connections, float64(n.FreeBytes)/1e9, n.AheadMs, n.Version, backup, n.Address)
+			n.Name, n.Role, readiness(n.Ready), n.Behind, n.Connections, float64(n.FreeBytes)/1e9, n.AheadMs, n.Version, backup, n.Address)
 	}
 	if len(s.Nodes) > 0 {
 		fmt.Fprintln(table)
 	}
+	printGateways(table, s)
 	err := table.Flush()
 	_, printErr := fmt.Fprintln(out, strings.Join(append([]string{s.Verdict}, notes...), "\n"))
 	return cmp.Or(err, printErr)
 }
 
-// ClusterInviteCmd creates an invitation for a new node.
+func printGateways(table io.Writer, s cluster.Status) {
+	used := map[string]int{}
+	for i, g := range s.Gateways {
+		if i == 0 {
+			fmt.Fprintln(table, "GATEWAY\tSTATE\tCLIENTS\tCAPACITY\tFEED\tVERSION\tINVITATION")
+		}
+		used[g.Invitation]++
+		fmt.Fprintf(table, "%s\t%s\t%d\t%d\t%s\t%s\t%s\n", g.Name, readiness(g.Ready), g.Connections, g.Capacity, g.Feed, g.Version, g.Invitation)
+	}
+	if len(s.Gateways) > 0 {
+		fmt.Fprintln(table)
+	}
+	for _, i := range s.GatewayInvitations {
+		if used[i.ID] == 0 {
+			fmt.Fprintf(table, "No gateway uses the invitation %s of %s. To revoke it, run: kith cluster revoke %[1]s\n", i.ID, i.Created.Local().Format(time.DateOnly))
+		}
+	}
+}
+
+func readiness(ready bool) string {
+	if ready {
+		return "ready"
+	}
+	return "not ready"
+}
+
+// ClusterInviteCmd creates an invitation for a new node, or for gateways.
 type ClusterInviteCmd struct {
 	ClusterFlags
 
-	Listen string `placeholder:"HOST:PORT" help:"Address that other nodes use to reach this server. Required for a single server without cluster.listen."`
+	Listen  string `placeholder:"HOST:PORT" help:"Address that other nodes use to reach this server. Required for a single server without cluster.listen."`
+	Gateway bool   `help:"Invite any number of gateways instead of one node."`
 }
 
 // Help returns the detailed help for `kith cluster invite`.
 func (ClusterInviteCmd) Help() string {
-	return "Examples:\n\n  kith cluster invite --listen 10.0.0.1:8004\n  kith cluster invite --json | jq -r .join\n\n" +
+	return "Examples:\n\n  kith cluster invite --listen 10.0.0.1:8004\n  kith cluster invite --gateway --json | jq -r .join\n\n" +
 		"A single server becomes the first node of a cluster without downtime. An invitation admits one node and " +
-		"expires after 1 hour. Keep it secret: it grants access to all data and keys."
+		"expires after 1 hour. Keep it secret: it grants access to all data and keys.\n\n" +
+		"A gateway invitation admits any number of gateways until you revoke it. Keep it secret too: a gateway can act as any user."
 }
 
 // Run implements `kith cluster invite`.
@@ -136,11 +163,21 @@ func (c *ClusterInviteCmd) Run() error { return c.Execute(os.Stdout) }
 // Execute is like Run, but takes its inputs and outputs as arguments.
 func (c *ClusterInviteCmd) Execute(out io.Writer) error {
 	var i httpapi.Invitation
-	if err := c.do(httpapi.ClusterRequest{Do: httpapi.ClusterInvite, Listen: c.Listen}, &i); err != nil {
+	req := httpapi.ClusterRequest{Do: httpapi.ClusterInvite, Listen: c.Listen}
+	if c.Gateway {
+		req.Do = httpapi.ClusterInviteGateway
+	}
+	if err := c.do(req, &i); err != nil {
 		return err
 	}
 	if c.JSON {
 		return printJSON(out, i)
+	}
+	if c.Gateway {
+		_, err := fmt.Fprintf(out, "Run this on each gateway's machine, with its own listen and tls settings:\n\n  KITH_CLUSTER__JOIN=%s kith gateway\n\n"+
+			"The invitation admits any number of gateways, and they need it at every start.\n"+
+			"Keep it secret: a gateway can act as any user. To revoke it, run: kith cluster revoke %s\n", i.Join, i.ID)
+		return err
 	}
 	_, err := fmt.Fprintf(out, "Copy the configuration to the new machine and set that machine's own address:\n\n  [cluster]\n"+
 		"  listen = \"ADDRESS:8004\"\n\nSet cluster.listen on every node, including this one.\n"+
@@ -149,6 +186,25 @@ func (c *ClusterInviteCmd) Execute(out io.Writer) error {
 		"The invitation admits one node, expires in 1 hour and is only needed for the first start.\n"+
 		"Keep it secret: it grants access to all data and keys.\n", i.Join)
 	return err
+}
+
+// ClusterRevokeCmd revokes a gateway invitation.
+type ClusterRevokeCmd struct {
+	ClusterFlags
+
+	ID string `arg:"" help:"ID of the invitation, as shown by kith cluster status."`
+}
+
+// Help returns the detailed help for `kith cluster revoke`.
+func (ClusterRevokeCmd) Help() string {
+	return "Examples:\n\n  kith cluster revoke 5f3a09c1\n\n" +
+		"All nodes close the connections of the gateways that use the invitation. To replace an invitation without " +
+		"downtime, first restart the gateways with a new one."
+}
+
+// Run implements `kith cluster revoke`.
+func (c *ClusterRevokeCmd) Run() error {
+	return c.change(os.Stdout, httpapi.ClusterRequest{Do: httpapi.ClusterRevoke, Name: c.ID})
 }
 
 // ClusterLeadCmd transfers leadership to a node.

@@ -153,7 +153,7 @@ func (c *DevCmd) runDemo(n *server.Node) error {
 	defer stop()
 	over := make(chan error, 1)
 	go func() { over <- c.simulateUsers(ctx, n) }() // Runs until ctx is canceled.
-	ended := wait(n, signals)
+	ended := wait(n.Log, n.Failed, signals, n.Config.ShutdownTimeout, n.Stop)
 	stop()
 	return errors.Join(ended, <-over)
 }

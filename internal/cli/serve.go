@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/signal"
 	"syscall"
+	"time"
 
 	"github.com/coreos/go-systemd/v22/daemon"
 
@@ -101,7 +102,7 @@ func (c *ServeCmd) serve(cfg config.Config, log *slog.Logger) error {
 	if err := c.printBanner(os.Stdout, n); err != nil {
 		return err
 	}
-	return wait(n, signals)
+	return wait(n.Log, n.Failed, signals, n.Config.ShutdownTimeout, n.Stop)
 }
 
 func stopSignals() chan os.Signal {
@@ -110,30 +111,30 @@ func stopSignals() chan os.Signal {
 	return signals
 }
 
-// wait blocks until a signal arrives or the node fails, then shuts down gracefully if possible.
-func wait(n *server.Node, signals <-chan os.Signal) error {
-	notifySystemd(n.Log, daemon.SdNotifyReady)
+// wait blocks until a signal arrives or the process fails, then shuts down gracefully if possible.
+func wait(log *slog.Logger, failed <-chan error, signals <-chan os.Signal, timeout time.Duration, stop func(context.Context) error) error {
+	notifySystemd(log, daemon.SdNotifyReady)
 	stopped := make(chan struct{})
 	defer close(stopped)
 	var failure error
 	select {
-	case failure = <-n.Failed:
+	case failure = <-failed:
 		if !cluster.IsOrderlyStop(failure) {
 			return failure // Acknowledged writes are durable, so exit and let the supervisor restart the node.
 		}
 	case <-signals:
-		notifySystemd(n.Log, daemon.SdNotifyStopping) // Only on a signal: a lagging node restarts within this process.
+		notifySystemd(log, daemon.SdNotifyStopping) // Only on a signal: a lagging node restarts within this process.
 	}
-	n.Log.Info("shutting down; asking clients to reconnect")
-	ctx, cancel := context.WithTimeout(context.Background(), n.Config.ShutdownTimeout)
+	log.Info("shutting down; asking clients to reconnect")
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	go func() { // A second signal forces an exit.
 		select {
 		case <-signals:
-			n.Log.Warn("received a second signal; exiting immediately")
+			log.Warn("received a second signal; exiting immediately")
 			os.Exit(exitError)
 		case <-stopped:
 		}
 	}()
-	return errors.Join(failure, n.Stop(ctx))
+	return errors.Join(failure, stop(ctx))
 }

@@ -24,6 +24,7 @@ import (
 	"kith/internal/service/push"
 	"kith/internal/service/signin"
 	"kith/internal/service/translate"
+	"kith/internal/tracing"
 	"kith/storage/keyring"
 )
 
@@ -112,6 +113,8 @@ type Config struct {
 	Map httpapi.MapConfig `toml:"map"`
 	// Log configures logging to standard error.
 	Log Log `toml:"log"`
+	// Tracing configures OpenTelemetry traces of API calls. See /docs/monitoring.
+	Tracing tracing.Config `toml:"tracing"`
 	// ShutdownTimeout is how long the server waits for clients to disconnect during shutdown. Acknowledged
 	// writes are safe regardless of this value. Default 10s, well within the 30 seconds that orchestrators
 	// usually allow.
@@ -287,6 +290,7 @@ func Default() Config {
 		MaxUnauthenticated:       3000,
 
 		Cluster:         cluster.DefaultSettings(),
+		Tracing:         tracing.DefaultConfig(),
 		HTTP:            httpapi.DefaultConfig(),
 		Files:           files.DefaultConfig(),
 		Calls:           calls.DefaultConfig(),

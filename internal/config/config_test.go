@@ -16,6 +16,7 @@ import (
 	"kith/gateway/httpapi"
 	"kith/internal/backup"
 	"kith/internal/service/files"
+	"kith/internal/tracing"
 	"kith/storage/keyring"
 )
 
@@ -144,6 +145,7 @@ func TestLoad_FileSetsEveryType(t *testing.T) {
 		HTTP:            httpapi.DefaultConfig(),
 		Files:           files.DefaultConfig(),
 		Cluster:         cluster.DefaultSettings(),
+		Tracing:         tracing.Config{SampleOneIn: 1000},
 		Platform:        Platform{Plan: freePlan},
 		Log:             Log{slog.LevelDebug, "json"},
 		ShutdownTimeout: 20 * time.Second,

@@ -82,6 +82,7 @@ func (c Config) Validate() error {
 	k.lines("calls.", c.Calls.Validate())
 	k.lines("calls.livekit.", c.Calls.LiveKit.Validate())
 	k.lines("encryption.", c.Encryption.Validate())
+	k.lines("tracing.", c.Tracing.Validate())
 	k.lines("backup.", c.Backup.Validate())
 	k.lines("backup.s3.", c.Backup.S3.Validate())
 	for _, origin := range c.Origins {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
+	"net"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -40,7 +41,8 @@ func (n *Node) openCluster() error {
 	n.settingsHash = hashOfSettings(n.Config)
 	n.Host = cluster.New(cluster.Config{
 		Settings: n.Config.ClusterSettings(), Folders: n.Config.ClusterFolders(), DB: n.DB, Version: Version, Sessions: eventListener{n.hub, n},
-		OnLead: n.lead, OnStepDown: n.stepDown, Describe: n.about,
+		OnLead: n.lead, OnStepDown: n.stepDown, Describe: n.about, ExportTenant: exportTenant,
+		ServeHTTP: func(ctx context.Context, c net.Conn) error { return n.Socket.ServeTunnel(ctx, c) },
 		OnReconnect: func() {
 			n.fileSync.requested.Add(1)
 			select {
@@ -67,7 +69,7 @@ func (n *Node) lead(ctx context.Context, h *host.Host) {
 func (n *Node) about() cluster.NodeInfo {
 	return cluster.NodeInfo{
 		Settings: n.settingsHash, FilesAt: n.fileSync.at.Load(), HasFiles: n.fileSync.isComplete(), Connections: n.hub.Sessions(), FreeBytes: n.DB.FreeBytes(),
-		Backup: n.lastListedBackup(),
+		Backup: n.lastListedBackup(), Capacity: n.Config.MaxConnections,
 	}
 }
 
@@ -218,15 +220,10 @@ func (n *Node) repairObject(ctx context.Context, o objects.Object) (fetched bool
 // Cluster implements httpapi.Admin.
 func (o Operator) Cluster(req httpapi.ClusterRequest) (answer any, err error) {
 	switch req.Do {
-	case httpapi.ClusterInvite:
-		if o.Config.Rehearsal {
-			return nil, errRehearsalCannotCluster
-		}
-		invitation, err := o.Host.Invite(req.Listen)
-		if err == nil {
-			err = o.shareLinkKey()
-		}
-		return httpapi.Invitation{Join: invitation}, err
+	case httpapi.ClusterInvite, httpapi.ClusterInviteGateway:
+		return o.invite(req)
+	case httpapi.ClusterRevoke:
+		err = o.Host.RevokeGatewayInvitation(req.Name)
 	case httpapi.ClusterCheck:
 		return o.Host.Compare()
 	case httpapi.ClusterRemove:
@@ -236,12 +233,27 @@ func (o Operator) Cluster(req httpapi.ClusterRequest) (answer any, err error) {
 	case "":
 		return o.Host.StatusNow(), nil
 	default:
-		return nil, entity.ErrFieldInvalid.With("do", "must be invite, check, remove or lead")
+		return nil, entity.ErrFieldInvalid.With("do", "must be invite, invite_gateway, revoke, check, remove or lead")
 	}
 	if err == nil {
 		_ = o.Host.CatchUp() // Include the change in the status. This fails if the node removed itself.
 	}
 	return o.Host.StatusNow(), err
+}
+
+func (o Operator) invite(req httpapi.ClusterRequest) (i httpapi.Invitation, err error) {
+	switch {
+	case o.Config.Rehearsal:
+		return i, errRehearsalCannotCluster
+	case req.Do == httpapi.ClusterInviteGateway:
+		i.Join, i.ID, err = o.Host.InviteGateway(req.Listen)
+	default:
+		i.Join, err = o.Host.Invite(req.Listen)
+	}
+	if err == nil {
+		err = o.shareLinkKey()
+	}
+	return i, err
 }
 
 // localSubmitter submits calls without consulting other nodes. Journal consumers use it, because

@@ -1,10 +1,12 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io/fs"
+	"log/slog"
 	"net"
 	"path/filepath"
 	"slices"
@@ -12,12 +14,15 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
+
 	"kith/actors/cluster"
 	"kith/actors/entity"
 	"kith/gateway/auth"
 	"kith/gateway/certs"
 	"kith/gateway/httpapi"
 	"kith/gateway/ratelimit"
+	"kith/gateway/session"
 	"kith/gateway/socket"
 	"kith/internal/config"
 	"kith/internal/datadir"
@@ -60,20 +65,13 @@ func (n *Node) openClients() error {
 	n.Verifier.Latest, n.Verifier.OnPersonalID = n.Host.MaxNow, n.personalIDs
 	// Cache verified tokens, which clients reuse across HTTP requests and WebSocket connections.
 	tokens := auth.NewCache(n.Verifier, auth.DefaultCacheSize)
-	hub.Serve(backend{n.Host, n.Host.SubmitLocal, n.Files}, monotonicVerifier{tokens, n.Host.Now})
+	hub.Serve(backend{n.Host, n.tracer.Sample(n.Host.SubmitLocal), n.Files}, monotonicVerifier{tokens, n.Host.Now})
 	proxies, err := ratelimit.ParseProxies(n.Config.TrustedProxies)
 	if err != nil {
 		return fmt.Errorf("trusted_proxies: %w", err)
 	}
-	n.Socket, err = socket.New(socket.Config{
-		Hub: hub, Listen: n.Config.Listen.Listeners(), Origins: n.Config.Origins,
-		TLS: n.certs.Config(), Insecure: n.Config.Listen.Insecure, Shared: n.Config.Listen.Shared,
-		MaxConnections: n.Config.MaxConnections, FileReserve: otherDescriptors(n.Config),
-		MaxPerAddress: n.Config.MaxConnectionsPerAddress, MaxUnauthenticated: n.Config.MaxUnauthenticated, Proxies: proxies,
-		Now: monotonicNow, Log: n.Log, Metrics: n.briefRegisterer(),
-	})
-	if err != nil {
-		return fmt.Errorf("socket listener: %w", err)
+	if n.Socket, err = newSocketServer(n.Config, hub, n.certs, proxies, otherDescriptors(n.Config), n.Log, n.briefRegisterer()); err != nil {
+		return err
 	}
 	limits := n.Config.HTTP
 	limits.Origins, limits.Proxies = n.Config.Origins, proxies
@@ -82,7 +80,7 @@ func (n *Node) openClients() error {
 		page = web.Files()
 	}
 	n.HTTP, err = httpapi.New(limits, httpapi.Deps{
-		Registry: registry, Submitter: backend{n.Host, n.submitUnlessSuspended, n.Files}, Tokens: tokens, Requests: n.requests, SignOuts: hub.SignOuts,
+		Registry: registry, Submitter: backend{n.Host, n.tracer.Sample(n.submitUnlessSuspended), n.Files}, Tokens: tokens, Requests: n.requests, SignOuts: hub.SignOuts,
 		Policy: n.Tenants.Policy, Now: monotonicNow, Metrics: n.Metrics, Log: n.Log, Page: page, Map: n.Config.Map,
 		Connect: n.Config.Calls.LiveKit.Origins(),
 		Tenant:  n.Host.Tenant,
@@ -96,6 +94,22 @@ func (n *Node) openClients() error {
 		return fmt.Errorf("HTTP server: %w", err)
 	}
 	return nil
+}
+
+// newSocketServer returns the server for client connections. reserve is the number of file descriptors
+// that the rest of the process needs.
+func newSocketServer(cfg config.Config, hub *session.Hub, tls *certs.Source, proxies ratelimit.Proxies, reserve int, log *slog.Logger, metrics prometheus.Registerer) (*socket.Server, error) {
+	s, err := socket.New(socket.Config{
+		Hub: hub, Listen: cfg.Listen.Listeners(), Origins: cfg.Origins,
+		TLS: tls.Config(), Insecure: cfg.Listen.Insecure, Shared: cfg.Listen.Shared,
+		MaxConnections: cfg.MaxConnections, FileReserve: reserve,
+		MaxPerAddress: cfg.MaxConnectionsPerAddress, MaxUnauthenticated: cfg.MaxUnauthenticated, Proxies: proxies,
+		Now: monotonicNow, Log: log, Metrics: metrics,
+	})
+	if err != nil {
+		return nil, fmt.Errorf("socket listener: %w", err)
+	}
+	return s, nil
 }
 
 // submitUnlessSuspended runs an HTTP request's call. The token verifier already rejects a suspended
@@ -141,11 +155,16 @@ func (n *Node) awaitSockets() error {
 // disconnect. It allows for a few very slow commits.
 const shutdownReserve = 2 * time.Second
 
+// withClientDeadline returns the context for disconnecting clients during a shutdown.
+func withClientDeadline(ctx context.Context, cfg config.Config) (context.Context, context.CancelFunc) {
+	return context.WithTimeout(ctx, cfg.ShutdownTimeout-min(shutdownReserve, cfg.ShutdownTimeout/2))
+}
+
 func (n *Node) stopClients(ctx context.Context) error {
 	if !n.listening {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, n.Config.ShutdownTimeout-min(shutdownReserve, n.Config.ShutdownTimeout/2))
+	ctx, cancel := withClientDeadline(ctx, n.Config)
 	defer cancel()
 	sockets := make(chan error, 1)
 	go func() { sockets <- n.Socket.Drain(ctx) }()
@@ -188,16 +207,18 @@ func (n *Node) runMonitor() {
 
 func (n *Node) stopOperator(ctx context.Context) error { return n.internal.Shutdown(ctx) }
 
-// serve calls run in a goroutine. If run returns before shutdown, the node fails.
 func (n *Node) serve(what string, run func() error) {
+	runUntilDraining(what, run, n.Draining, n.Failed)
+}
+
+// runUntilDraining calls run in a goroutine. If run returns before draining is closed, that is sent to failed.
+func runUntilDraining(what string, run func() error, draining <-chan struct{}, failed chan<- error) {
 	go func() {
-		err := run()
-		if n.checkRunning() != nil {
-			return
+		err := cmp.Or(run(), errors.New("stopped unexpectedly"))
+		select {
+		case <-draining:
+		default:
+			failed <- fmt.Errorf("%s: %w", what, err)
 		}
-		if err == nil {
-			err = errors.New("stopped unexpectedly")
-		}
-		n.Failed <- fmt.Errorf("%s: %w", what, err)
 	}()
 }

@@ -62,13 +62,15 @@ func (r *memoryReleaser) observe(allocated uint64) bool {
 
 // ReleaseIdleMemory returns unused memory to the OS whenever the node becomes idle. It blocks until
 // shutdown starts.
-func (n *Node) ReleaseIdleMemory() {
+func (n *Node) ReleaseIdleMemory() { releaseIdleMemory(n.Draining) }
+
+func releaseIdleMemory(stop <-chan struct{}) {
 	tick := time.NewTicker(idleCheckInterval)
 	defer tick.Stop()
 	allocs := []metrics.Sample{{Name: "/gc/heap/allocs:bytes"}}
 	for c := (memoryReleaser{}); ; {
 		select {
-		case <-n.Draining:
+		case <-stop:
 			return
 		case <-tick.C:
 		}

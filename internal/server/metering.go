@@ -17,7 +17,7 @@ func (n *Node) meteringService() service {
 	return service{
 		Open: func() error {
 			n.metering = metering.New(metering.Deps{
-				Registry: n.registry, Node: n.Host, NodeName: n.Host.Status().Node, Tenants: n.Tenants, Now: n.Host.Now, RateNow: monotonicNow, Log: n.Log,
+				Registry: n.registry, Node: n.Host, NodeName: n.Host.Name(), Tenants: n.Tenants, Now: n.Host.Now, RateNow: monotonicNow, Log: n.Log,
 			})
 			return nil
 		},

@@ -1,6 +1,6 @@
 // Package server assembles and runs a Kith node. It opens the stores, connects the host, the
 // gateway and the services, and starts and stops them in order. It also implements the operator's
-// commands, such as backup, erasure and reload.
+// commands, such as backup, erasure and reload, and assembles a cluster's stateless Gateway.
 package server
 
 import (
@@ -48,6 +48,7 @@ import (
 	"kith/internal/service/sponsored"
 	"kith/internal/service/translate"
 	"kith/internal/service/webhooks"
+	"kith/internal/tracing"
 	"kith/storage"
 )
 
@@ -119,6 +120,7 @@ type Node struct {
 	internal       *httpapi.InternalServer
 	Console        *console.Console
 	recentLog      *monitor.Log
+	tracer         *tracing.Tracer
 	BackupDir      string
 	backups        backupState
 	checking       sync.Mutex // held during a file check
@@ -196,14 +198,30 @@ func (n *Node) closeStore(context.Context) error { return n.DB.Close() }
 // openSessions creates the hub. It must exist before the host opens, because the host immediately delivers
 // tells left over from the last shutdown, and publishes their events.
 func (n *Node) openSessions() (err error) {
-	n.requests = ratelimit.NewRequests()
-	n.requests.Tenants = n.Tenants
-	n.hub, err = session.NewHub(session.Config{
-		Registry: n.registry, Version: Version, Log: n.Log, Metrics: n.Metrics,
-		Requests: n.requests, AuthTimeout: n.Config.AuthTimeout(), Now: monotonicNow,
+	if n.hub, err = newHub(n.Config, n.registry, n.Tenants, n.Log, n.Metrics); err == nil {
+		n.requests = n.hub.Requests
+	}
+	return err
+}
+
+func newHub(cfg config.Config, registry *entity.Registry, tenants *tenancy.Registry, log *slog.Logger, metrics prometheus.Registerer) (*session.Hub, error) {
+	requests := ratelimit.NewRequests()
+	requests.Tenants = tenants
+	return session.NewHub(session.Config{
+		Registry: registry, Version: Version, Log: log, Metrics: metrics,
+		Requests: requests, AuthTimeout: cfg.AuthTimeout(), Now: monotonicNow,
 		After: func(d time.Duration, f func()) { time.AfterFunc(d, f) },
 	})
-	return err
+}
+
+func (n *Node) tracingService() service {
+	return service{
+		Open: func() (err error) {
+			n.tracer, err = tracing.New(n.Config.Tracing, "kith", n.Host.Name(), n.Log)
+			return err
+		},
+		Stop: func(ctx context.Context) error { n.tracer.Stop(ctx); return nil }, StopAt: stopOperator,
+	}
 }
 
 func (n *Node) openErasures() error {
@@ -226,7 +244,7 @@ func (n *Node) openHost(clockRight bool) error {
 		Clock: n.Config.Clock, TrustClock: clockRight, ClockSpeed: n.Config.ClockSpeed,
 		MaxUnreleasedBytes: config.UnreleasedBytes(config.MemoryOf(os.DirFS("/"))),
 		MaxLoadedBytes:     config.LoadedBytes(config.MemoryOf(os.DirFS("/"))), ShortLived: registry.ShortLived, RestoredAt: n.restoredAt(), TimersPaused: true,
-		Fatal: n.fatal, LoadStoredTenants: n.loadStoredTenants,
+		Fatal: n.fatal, OnTrace: n.tracer.Record, LoadStoredTenants: n.loadStoredTenants,
 	})
 }
 
@@ -273,11 +291,13 @@ func (n *Node) fatal(err error) {
 }
 
 // untilDraining returns a context that is canceled when shutdown starts.
-func (n *Node) untilDraining() (context.Context, context.CancelFunc) {
+func (n *Node) untilDraining() (context.Context, context.CancelFunc) { return untilClosed(n.Draining) }
+
+func untilClosed(done <-chan struct{}) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancel(context.Background())
 	go func() { // Runs until ctx is done.
 		select {
-		case <-n.Draining:
+		case <-done:
 			cancel()
 		case <-ctx.Done():
 		}

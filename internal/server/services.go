@@ -61,6 +61,7 @@ func (n *Node) listServices(clockRight bool) []service {
 		n.rotationService(),
 		{Open: n.openSessions},
 		{Open: n.openCluster, Run: n.syncWithPeers, Stop: infallible(func() { n.Host.Leave() }), StopAt: stopLeadership},
+		n.tracingService(),
 		{Stop: infallible(n.outbound.Close)},
 		n.webhookService(),
 		{Open: n.openBackups, Run: n.runBackups},

@@ -100,20 +100,24 @@ func (n *Node) buildStoredTenant(s *StoredTenant, removed []entity.Tenant) (*ten
 	return t, nil
 }
 
-// publishTenants updates the registry, and then revokes the token keys that are no longer valid. It returns
-// the number of revoked keys by tenant.
 func (n *Node) publishTenants(changed []*tenancy.Tenant, removed []entity.Tenant) (revoked map[entity.Tenant]int) {
+	return replaceTenants(n.Tenants, changed, removed, tokensOf)
+}
+
+// replaceTenants updates a registry, and then revokes the token keys that are no longer valid. It returns
+// the number of revoked keys by tenant.
+func replaceTenants(r *tenancy.Registry, changed []*tenancy.Tenant, removed []entity.Tenant, tokens func(*tenancy.Tenant) *auth.Tenant) (revoked map[entity.Tenant]int) {
 	before, revoked := map[entity.Tenant]*auth.Tenant{}, map[entity.Tenant]int{}
 	for _, t := range changed {
-		before[t.Number] = tokensOf(n.Tenants.Get(t.Number))
+		before[t.Number] = tokens(r.Get(t.Number))
 	}
 	for _, number := range removed {
-		before[number] = tokensOf(n.Tenants.Get(number))
+		before[number] = tokens(r.Get(number))
 	}
-	n.Tenants.Update(changed, removed)
+	r.Update(changed, removed)
 	for number, old := range before {
 		if old != nil {
-			revoked[number] = old.Retire(tokensOf(n.Tenants.Get(number)))
+			revoked[number] = old.Retire(tokens(r.Get(number)))
 		}
 	}
 	return revoked

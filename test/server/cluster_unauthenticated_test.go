@@ -6,23 +6,22 @@ import (
 	"io"
 	"net"
 	"os"
-	"strconv"
 	"testing"
 	"time"
 
 	"kith/internal/server/servertest"
-	"kith/storage"
 )
 
-// stallJoinRequest begins to ask a node to let it join, and never finishes.
+// stallJoinRequest opens a gRPC connection without a key, and never sends a request.
 func stallJoinRequest(t *testing.T, address string) net.Conn {
 	t.Helper()
 	c, err := tls.DialWithDialer(&net.Dialer{Timeout: servertest.Timeout}, "tcp", address, &tls.Config{
-		InsecureSkipVerify: true, CurvePreferences: []tls.CurveID{tls.X25519}, //nolint:gosec // A stranger trusts anybody.
+		InsecureSkipVerify: true, NextProtos: []string{"h2"}, CurvePreferences: []tls.CurveID{tls.X25519}, //nolint:gosec // A stranger trusts anybody.
 	})
 	must(t, err)
 	t.Cleanup(func() { _ = c.NetConn().Close() }) // The node may have closed it.
-	_, err = io.WriteString(c, "POST /join HTTP/1.1\r\nHost: kith\r\nKith-Format: "+strconv.Itoa(storage.FormatVersion)+"\r\nContent-Length: 100\r\n\r\n{")
+	const preface, emptySettings = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", "\x00\x00\x00\x04\x00\x00\x00\x00\x00" // RFC 9113, section 3.4
+	_, err = io.WriteString(c, preface+emptySettings)
 	must(t, err)
 	return c
 }

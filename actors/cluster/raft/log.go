@@ -278,8 +278,13 @@ func (l *Log) EntriesAfter(applied EntryID, yield func(Entry) error) error {
 	if err := l.reconcile(applied); err != nil {
 		return err
 	}
-	for next := applied.Index + 1; next <= l.Last().Index; {
-		some, err := l.Entries(next, l.Last().Index+1, cacheBytes)
+	return l.Range(applied.Index, l.Last().Index, yield)
+}
+
+// Range calls yield for the entries after one index and up to another. It fails if any was trimmed.
+func (l *Log) Range(after, through uint64, yield func(Entry) error) error {
+	for next := after + 1; next <= through; {
+		some, err := l.Entries(next, through+1, cacheBytes)
 		for i := 0; i < len(some) && err == nil; i, next = i+1, next+1 {
 			var e Entry
 			if e, _, err = entryOf(some[i]); err == nil {

@@ -37,6 +37,8 @@ type Deps struct {
 	Now      func() time.Time // the host's clock
 	RateNow  func() time.Time // the clock of the rate limits
 	Log      *slog.Logger
+
+	SkipWarnings bool // set on a gateway, which cannot read a tenant's totals
 }
 
 // Service meters the tenants of one node. It is safe for concurrent use.
@@ -64,7 +66,7 @@ func (s *Service) Run(stop <-chan struct{}) {
 		case <-time.After(min(flushInterval, began.Truncate(day).Add(day).Sub(began))):
 		}
 		s.forEachTenant(ctx, func(ctx context.Context, t *tenancy.Tenant) error {
-			if active, err := s.flush(ctx, t, began); !active || err != nil {
+			if active, err := s.flush(ctx, t, began); !active || err != nil || s.SkipWarnings {
 				return err
 			}
 			return s.warn(ctx, t)

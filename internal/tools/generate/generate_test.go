@@ -104,7 +104,7 @@ func TestGenerate_IsDeterministic(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		files, err := runPlugins(request)
+		files, err := runPlugins(request, runGo, runVT, runKeys, runTypeScript)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -43,7 +43,7 @@ func run(root string, check bool) error {
 	if err != nil {
 		return err
 	}
-	fresh, err := runPlugins(request)
+	fresh, err := runPlugins(request, runGo, runVT, runKeys, runTypeScript)
 	if err != nil {
 		return err
 	}
@@ -51,6 +51,9 @@ func run(root string, check bool) error {
 		return err
 	}
 	if err := addFacts(root, request, fresh); err != nil {
+		return err
+	}
+	if err := addClusterService(context.Background(), root, fresh); err != nil {
 		return err
 	}
 	drift, err := compare(root, fresh)

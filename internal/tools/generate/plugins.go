@@ -25,13 +25,13 @@ const vtModule = "github.com/planetscale/vtprotobuf"
 var vtFeatures = []string{"marshal", "unmarshal", "size", "clone"}
 
 // runPlugins returns the generated files by path, relative to the repository's root.
-func runPlugins(request *pluginpb.CodeGeneratorRequest) (map[string][]byte, error) {
+func runPlugins(request *pluginpb.CodeGeneratorRequest, plugins ...func(*protogen.Plugin) error) (map[string][]byte, error) {
 	request, err := overWire(request)
 	if err != nil {
 		return nil, err
 	}
 	fresh := map[string][]byte{}
-	for _, plugin := range []func(*protogen.Plugin) error{runGo, runVT, runKeys, runTypeScript} {
+	for _, plugin := range plugins {
 		if err := runPlugin(request, plugin, fresh); err != nil {
 			return nil, err
 		}

@@ -1,0 +1,152 @@
+package cluster
+
+import (
+	"slices"
+
+	"kith/actors/cluster/clusterpb"
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// The internal methods that a gateway calls, for a connected user and for a tenant.
+var (
+	gatewayUserMethods   = []string{"Devices.Connect", "Presence.Changed"}
+	gatewayTenantMethods = []string{"Metering.Record", "Metering.Days"}
+)
+
+// decodeGatewayCall decodes a gateway's call, and rejects it unless a connected user could have caused it.
+// It computes the target entity again, because that can depend on the store's secret, which gateways lack.
+func (g *group) decodeGatewayCall(data []byte) (call *entity.Call, refused *entity.Error) {
+	sent, err := g.Registry.UnmarshalCall(data)
+	if err != nil {
+		return nil, errLeaderNotUpgraded
+	}
+	m, caller := sent.Method, sent.Caller
+	user, isUser := gatewayUser(caller.Tenant, caller.User, caller.Device)
+	switch user.Limited = caller.Limited; {
+	case m.Since > g.machine.membership.Load().Contract:
+		return nil, errClusterNotUpgraded.With(m.Name)
+	case slices.Contains(gatewayTenantMethods, m.Name):
+		call, refused = g.Registry.NewInternalCall(entity.Caller{Tenant: caller.Tenant}, sent.Req)
+	case isUser && slices.Contains(gatewayUserMethods, m.Name):
+		call, refused = g.Registry.NewInternalCall(user, sent.Req)
+	case isUser && !m.Internal:
+		call, refused = g.Registry.NewCall(m, user, sent.Req)
+	default:
+		return nil, errNotForGateways
+	}
+	if refused != nil {
+		return nil, refused
+	}
+	call.Traceparent = sent.Traceparent
+	return call, nil
+}
+
+// gatewayUser returns the caller for a user's device, or false if no token could identify that caller.
+func gatewayUser(t entity.Tenant, user, device string) (entity.Caller, bool) {
+	return entity.UserCaller(t, user, device), t != 0 && entity.ValidUserID(user) && entity.ValidDevice(device)
+}
+
+// read starts a gateway's read. Its result is sent whenever it is ready, independently of other reads.
+func (s *subscription) read(r *clusterpb.Read) {
+	respond := func(result *clusterpb.ReadResult) {
+		result.Id, result.Index = r.Id, s.machine.applying.Load()
+		s.out.put(&clusterpb.Message{Kind: &clusterpb.Message_ReadResult{ReadResult: result}})
+	}
+	if query := r.GetQuery(); query != nil {
+		s.readQuery(query, respond)
+		return
+	}
+	viewer, ok := gatewayUser(entity.Tenant(r.Viewer.GetTenant()), r.Viewer.GetUser(), r.Viewer.GetDevice())
+	if !ok {
+		respond(&clusterpb.ReadResult{Error: errNotForGateways.Proto()})
+		return
+	}
+	switch r := r.Kind.(type) {
+	case *clusterpb.Read_Positions:
+		s.Positions(viewer, s.ended.Load, refsFromProto(r.Positions.Logs), func(all []entity.Position) {
+			respond(&clusterpb.ReadResult{Positions: positionsToProto(all)})
+		})
+	case *clusterpb.Read_InitialPositions:
+		heard := map[entity.Ref]uint64{}
+		for i, ref := range refsFromProto(r.InitialPositions.Logs)[:min(len(r.InitialPositions.Logs), len(r.InitialPositions.Seqs))] {
+			heard[ref] = r.InitialPositions.Seqs[i]
+		}
+		s.GatewayPositions(viewer, s.ended.Load, heard, r.InitialPositions.TellsPending, func(w entity.InitialPositions) {
+			respond(&clusterpb.ReadResult{Positions: positionsToProto(w.Positions), More: w.More})
+		})
+	case *clusterpb.Read_Events:
+		s.Replay(viewer, s.ended.Load, entity.RefFromProto(r.Events.Log), r.Events.After, int(r.Events.Limit), func(page entity.Page) {
+			respond(pageToProto(page))
+		})
+	default:
+		respond(&clusterpb.ReadResult{Error: errInvalidPeerRequest.Proto()})
+	}
+}
+
+func (s *subscription) readQuery(data []byte, respond func(*clusterpb.ReadResult)) {
+	call, refused := s.decodeGatewayCall(data)
+	if refused == nil && !call.Method.ReadOnly() {
+		refused = errInvalidPeerRequest
+	}
+	if refused != nil {
+		respond(&clusterpb.ReadResult{Error: refused.Proto()})
+		return
+	}
+	call.Canceled = s.ended.Load
+	s.SubmitLocal(call, func(r entity.Result) {
+		result := &clusterpb.ReadResult{Query: &pb.PeerOutcome{}}
+		if encodeResult(result.Query, r) != nil {
+			result = &clusterpb.ReadResult{Error: entity.ErrInternal.Proto()}
+		}
+		respond(result)
+	})
+}
+
+func refsFromProto(all []*pb.PeerRef) []entity.Ref {
+	refs := make([]entity.Ref, len(all))
+	for i, ref := range all {
+		refs[i] = entity.RefFromProto(ref)
+	}
+	return refs
+}
+
+func pageToProto(page entity.Page) *clusterpb.ReadResult {
+	result := &clusterpb.ReadResult{Error: page.Err.Proto(), Through: page.Through, Hidden: uint32(page.Hidden), More: page.More}
+	for _, e := range page.Events {
+		text, err := e.Marshal()
+		if err != nil {
+			return &clusterpb.ReadResult{Error: entity.ErrInternal.Proto()}
+		}
+		result.Events = append(result.Events, text)
+	}
+	return result
+}
+
+func positionsToProto(all []entity.Position) []*clusterpb.Position {
+	encoded := make([]*clusterpb.Position, len(all))
+	for i, p := range all {
+		encoded[i] = &clusterpb.Position{
+			Log: p.Ref.Proto(), Head: p.Head, Floor: p.Floor, Epoch: p.Epoch, Ended: p.Ended, Revision: p.Revision,
+			PushToMembers: p.PushToMembers, Since: p.Since, JoinSeq: p.JoinSeq, Error: p.Err.Proto(),
+		}
+		if room := p.RoomAccess; room != nil {
+			encoded[i].RoomAccess = &clusterpb.RoomAccess{Capacity: uint32(room.Capacity), Blocked: room.Blocked}
+		}
+	}
+	return encoded
+}
+
+func positionsFromProto(encoded []*clusterpb.Position) []entity.Position {
+	all := make([]entity.Position, len(encoded))
+	for i, p := range encoded {
+		all[i] = entity.Position{
+			Ref: entity.RefFromProto(p.Log), Head: p.Head, Floor: p.Floor, Epoch: p.Epoch, Ended: p.Ended, Revision: p.Revision,
+			PushToMembers: p.PushToMembers, Since: p.Since, JoinSeq: p.JoinSeq, Err: entity.ErrorFromProto(p.Error),
+		}
+		if room := p.RoomAccess; room != nil {
+			all[i].RoomAccess = &entity.RoomAccess{Capacity: int(room.Capacity), Blocked: room.Blocked}
+		}
+	}
+	return all
+}

@@ -1,0 +1,169 @@
+package cluster
+
+import (
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"kith/actors/cluster/clusterpb"
+	"kith/actors/cluster/raft"
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/tenancy"
+)
+
+// progressDelay is how long a gateway may wait to learn the index of entries that hold nothing for it.
+const progressDelay = 50 * time.Millisecond
+
+// A subscription sends one gateway its part of each log entry: the results of its commands, and the events
+// that can concern its users.
+type subscription struct {
+	*group
+	gateway *gatewayPeer
+	out     messageQueue
+	ended   atomic.Bool
+
+	mu             sync.Mutex                        // guards the fields below, and orders commits and tenants in out
+	index          uint64                            // the last entry that was published; zero until the first
+	revision       uint64                            // of the last published entry that wrote anything
+	progressDue    bool                              // sendProgress is scheduled
+	tenants        map[entity.Tenant]*tenancy.Tenant // as last sent
+	tenantsVersion uint64
+}
+
+// replay publishes the entries from the Raft log that this node published before the subscription was live.
+func (s *subscription) replay() error {
+	s.mu.Lock()
+	after := s.index
+	s.mu.Unlock()
+	if after == 0 {
+		return nil
+	}
+	return s.entries.Range(after, s.router.seen.Load(), func(from raft.Entry) error {
+		e, err := decodeEntry(from.Data, s.Registry, s.gateway.id)
+		if err == nil {
+			s.publish(from.Index, e)
+		}
+		return err
+	})
+}
+
+// goLive makes the subscription receive each new entry. It must run on the publisher goroutine.
+func (s *subscription) goLive() error {
+	if err := s.replay(); err != nil {
+		return err
+	}
+	s.mu.Lock()
+	s.index, s.revision = s.router.seen.Load(), s.Published(entity.Ref{})
+	s.sendCommit(nil)
+	s.mu.Unlock()
+	s.feeds.add(s)
+	return nil
+}
+
+// end stops the subscription. It sends no commit after end returns.
+func (s *subscription) end() {
+	s.mu.Lock()
+	s.ended.Store(true)
+	s.mu.Unlock()
+	s.feeds.remove(s)
+}
+
+// publish sends the gateway's part of an entry. Entries must arrive in order, without gaps.
+func (s *subscription) publish(index uint64, e *entry) {
+	var outcomes []*pb.PeerOutcome
+	for i, encoded := range e.outcomes {
+		if out := s.outcomeFor(encoded, e.results.Calls[i].Events); out != nil {
+			outcomes = append(outcomes, out)
+		}
+	}
+	s.refreshTenants()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.index, s.revision = index, max(s.revision, e.results.Revision)
+	switch {
+	case outcomes != nil:
+		s.sendCommit(outcomes)
+	case !s.progressDue:
+		s.progressDue = true
+		time.AfterFunc(progressDelay, s.sendProgress)
+	}
+}
+
+func (s *subscription) sendProgress() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.progressDue = false
+	s.sendCommit(nil)
+}
+
+// sendCommit queues a commit for the current index. The caller must hold s.mu.
+func (s *subscription) sendCommit(outcomes []*pb.PeerOutcome) {
+	if !s.ended.Load() {
+		s.out.put(&clusterpb.Message{Kind: &clusterpb.Message_Commit{Commit: &clusterpb.Commit{Index: s.index, Revision: s.revision, Outcomes: outcomes}}})
+	}
+}
+
+// outcomeFor returns the part of an outcome that the gateway needs, or nil.
+func (s *subscription) outcomeFor(from *pb.PeerOutcome, events []*entity.Event) (out *pb.PeerOutcome) {
+	if from.Router == s.gateway.id {
+		out = &pb.PeerOutcome{Router: from.Router, Number: from.Number, Reply: from.Reply, Error: from.Error, Cost: from.Cost, Awaited: from.Awaited}
+	}
+	for _, e := range s.filter(events) {
+		text, err := e.Marshal()
+		if err != nil { // Sessions see the gap, and read the event from its log.
+			continue
+		}
+		if out == nil {
+			out = &pb.PeerOutcome{}
+		}
+		out.Events, out.Audiences = append(out.Events, text), append(out.Audiences, 0)
+	}
+	return out
+}
+
+// filter returns copies of the events that can concern the gateway, with only its users as their audience.
+func (s *subscription) filter(events []*entity.Event) (kept []*entity.Event) {
+	for _, e := range events {
+		if e.Audience == nil {
+			continue
+		}
+		users := s.gateway.presence.online(e.Ref.Tenant, e.Audience.Users)
+		if users != nil || s.Sessions.ReachesBeyondAudience(e) {
+			narrowed := *e
+			narrowed.Audience = &entity.Audience{Users: users, Subscribers: e.Audience.Subscribers}
+			kept = append(kept, &narrowed)
+		}
+	}
+	return kept
+}
+
+func (s *subscription) signal(signals []*entity.Event) {
+	if kept := s.filter(signals); kept != nil {
+		s.out.put(signalsMessage(0, kept))
+	}
+}
+
+// refreshTenants sends the tenants that have changed since its last call.
+func (s *subscription) refreshTenants() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	version := s.Served.Version()
+	if version == s.tenantsVersion || s.ended.Load() {
+		return
+	}
+	update, sent := &clusterpb.Tenants{}, map[entity.Tenant]*tenancy.Tenant{}
+	for _, t := range s.Served.All() {
+		if s.tenants[t.Number] != t {
+			settings, err := s.ExportTenant(t)
+			if err != nil {
+				s.Log.Error("gateways cannot serve a tenant", "tenant", t.Name, "error", err)
+				continue
+			}
+			update.Changed = append(update.Changed, settings)
+		}
+		update.Numbers, sent[t.Number] = append(update.Numbers, uint32(t.Number)), t
+	}
+	s.tenants, s.tenantsVersion = sent, version
+	s.out.put(&clusterpb.Message{Kind: &clusterpb.Message_Tenants{Tenants: update}})
+}

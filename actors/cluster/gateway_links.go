@@ -1,0 +1,204 @@
+package cluster
+
+import (
+	"context"
+	"encoding/binary"
+	"encoding/json"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/cespare/xxhash/v2"
+
+	"kith/actors/cluster/clusterpb"
+)
+
+// A nodeLink is a gateway's connection to the node at one address. It reopens its Feed stream until it is
+// removed.
+type nodeLink struct {
+	addr   string
+	out    messageQueue
+	remove context.CancelFunc
+
+	heartbeat   atomic.Pointer[Heartbeat] // nil unless a stream is open
+	lastMessage atomic.Pointer[time.Time] // or when the stream was opened
+	tunnels     atomic.Pointer[tunnelGroup]
+
+	stalledAt time.Time // when its feed last stalled; owned by Gateway.run
+	failure   string    // the last error that was logged; owned by the link's goroutine
+}
+
+// tunnelGroup holds the context of a link's HTTP tunnels.
+type tunnelGroup struct {
+	ctx   context.Context
+	close context.CancelFunc
+}
+
+// resetTunnels closes the link's tunnels. Later ones last until ctx is done.
+func (l *nodeLink) resetTunnels(ctx context.Context) {
+	next := &tunnelGroup{}
+	next.ctx, next.close = context.WithCancel(ctx)
+	if previous := l.tunnels.Swap(next); previous != nil {
+		previous.close()
+	}
+}
+
+func (l *nodeLink) name() string {
+	if h := l.heartbeat.Load(); h != nil {
+		return h.Name
+	}
+	return l.addr
+}
+
+// responds reports whether the node has sent anything within timeout.
+func (l *nodeLink) responds(timeout time.Duration) bool {
+	return l.heartbeat.Load() != nil && time.Since(*l.lastMessage.Load()) < timeout
+}
+
+// ready reports whether the node responds, and has contact with the leader.
+func (l *nodeLink) ready(timeout time.Duration) bool {
+	h := l.heartbeat.Load()
+	return h != nil && h.Ready && l.responds(timeout)
+}
+
+// allLinks returns a copy of the list of links.
+func (g *Gateway) allLinks() []*nodeLink { return slices.Clone(*g.links.Load()) }
+
+// broadcast queues a message for every node.
+func (g *Gateway) broadcast(m *clusterpb.Message) {
+	for _, l := range *g.links.Load() {
+		l.out.put(m)
+	}
+}
+
+// updateLinks opens and closes links to match the cluster's members. It also closes the tunnels to a node
+// that is not ready, if their requests could go to another one.
+func (g *Gateway) updateLinks(ctx context.Context) {
+	var links []*nodeLink
+	wanted, anyReady := g.nodeAddresses(), slices.ContainsFunc(g.allLinks(), func(l *nodeLink) bool { return l.ready(livenessTimeout) })
+	for _, l := range g.allLinks() {
+		if anyReady && !l.ready(livenessTimeout) {
+			l.resetTunnels(ctx)
+		}
+		if slices.Contains(wanted, l.addr) {
+			links = append(links, l)
+		} else {
+			l.remove()
+			l.tunnels.Load().close()
+		}
+	}
+	known := len(links)
+	for _, addr := range wanted {
+		if !slices.ContainsFunc(links, func(l *nodeLink) bool { return l.addr == addr }) {
+			l := &nodeLink{addr: addr, out: newMessageQueue(maxFeedBytes)}
+			l.resetTunnels(ctx)
+			links = append(links, l)
+		}
+	}
+	g.links.Store(&links) // A link must be listed before its stream starts, or it would miss presence changes.
+	for _, l := range links[known:] {
+		linkCtx, remove := context.WithCancel(ctx)
+		l.remove = remove
+		g.running.Go(func() {
+			redial(linkCtx, func(ctx context.Context, end context.CancelCauseFunc) {
+				g.logLinkError(linkCtx, l, g.runLink(ctx, end, l))
+			})
+		})
+	}
+}
+
+// nodeAddresses returns the members that the most up-to-date node reports. If no node responds, it returns
+// every known address.
+func (g *Gateway) nodeAddresses() (addrs []string) {
+	var newest *Heartbeat
+	for _, l := range g.allLinks() {
+		if h := l.heartbeat.Load(); h != nil && l.responds(livenessTimeout) && (newest == nil || h.Applied > newest.Applied) {
+			newest = h
+		}
+		addrs = append(addrs, l.addr)
+	}
+	if newest == nil {
+		return append(addrs, g.seeds...)
+	}
+	addrs = addrs[:0]
+	for _, m := range newest.Members {
+		addrs = append(addrs, m.Addr)
+	}
+	return addrs
+}
+
+// runLink runs one Feed stream until it fails, or the node is silent for downTimeout.
+func (g *Gateway) runLink(ctx context.Context, end context.CancelCauseFunc, l *nodeLink) error {
+	stream, err := g.transport.client(address{addr: l.addr}).Feed(ctx)
+	if err != nil {
+		return err
+	}
+	var sending sync.WaitGroup
+	defer sending.Wait()
+	defer end(nil)
+	defer g.linkClosed(l)
+	l.out.reset(true)
+	sending.Go(func() {
+		defer l.out.reset(false)
+		if sendPresence(stream.Send, g.heartbeat().message(), g.Sessions.LocalPresence()) == nil { // Otherwise Recv returns the cause.
+			end(l.out.sendTo(ctx, stream.Send))
+		}
+	})
+	silent := time.AfterFunc(downTimeout, func() { end(context.DeadlineExceeded) })
+	defer silent.Stop()
+	return receiveAll(stream.Recv, func(b *clusterpb.Batch) error {
+		silent.Reset(downTimeout)
+		l.lastMessage.Store(new(time.Now()))
+		return g.handleBatch(l, b)
+	})
+}
+
+// logLinkError logs why a stream has ended, unless the previous one ended for the same reason.
+func (g *Gateway) logLinkError(ctx context.Context, l *nodeLink, err error) {
+	if ctx.Err() == nil && err.Error() != l.failure {
+		l.failure = err.Error()
+		g.Log.Warn("node is unreachable", "address", l.addr, "error", err)
+	}
+}
+
+func (g *Gateway) handleHeartbeat(l *nodeLink, text []byte) error {
+	h := &Heartbeat{}
+	if err := json.Unmarshal(text, h); err != nil {
+		return err
+	}
+	if before := l.heartbeat.Swap(h); before == nil || before.Leader != h.Leader {
+		g.checkNow()
+	}
+	if h.Leader == h.ID && !h.Time.IsZero() {
+		g.offset.Store(int64(h.Time.Sub(time.Now().Round(0))))
+	}
+	return nil
+}
+
+// preferredLink returns the link with the highest score, or nil if none has an open stream. Ties are broken
+// by rendezvous hashing on key, so each key has a stable choice and different keys spread evenly.
+func preferredLink(links []*nodeLink, key uint64, score func(*nodeLink, *Heartbeat) int) (best *nodeLink) {
+	bestScore, bestHash := -1, uint64(0)
+	for _, l := range links {
+		h := l.heartbeat.Load()
+		if h == nil {
+			continue
+		}
+		s, hash := score(l, h), xxhash.Sum64(binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(nil, key), h.ID))
+		if s > bestScore || s == bestScore && hash > bestHash {
+			best, bestScore, bestHash = l, s, hash
+		}
+	}
+	return best
+}
+
+// countTrue returns the number of conditions that hold.
+func countTrue(conditions ...bool) (n int) {
+	for _, holds := range conditions {
+		if holds {
+			n++
+		}
+	}
+	return n
+}

@@ -1,0 +1,199 @@
+package cluster
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"kith/actors/cluster/clusterpb"
+	"kith/actors/entity"
+)
+
+// Every node and gateway reports its online users and room occupants to every node. A stream starts with a
+// full list, so a receiver needs no history.
+
+// presenceBatchSize limits the entries per batch of the full list.
+const presenceBatchSize = 4096
+
+func presenceMessage(c entity.PresenceChange) *clusterpb.Message {
+	return &clusterpb.Message{Kind: &clusterpb.Message_Presence{
+		Presence: &clusterpb.Presence{Tenant: uint32(c.Tenant), User: c.User, Room: c.Room, Left: c.Left},
+	}}
+}
+
+func presenceFromProto(p *clusterpb.Presence) entity.PresenceChange {
+	return entity.PresenceChange{Tenant: entity.Tenant(p.Tenant), User: p.User, Room: p.Room, Left: p.Left}
+}
+
+var presenceComplete = &clusterpb.Message{Kind: &clusterpb.Message_PresenceComplete{PresenceComplete: &clusterpb.Empty{}}}
+
+// sendPresence starts a stream with a heartbeat and the full list. Open the stream's queue before taking the
+// list, so that later changes follow it.
+func sendPresence(send func(*clusterpb.Batch) error, heartbeat *clusterpb.Message, all []entity.PresenceChange) error {
+	messages := append(make([]*clusterpb.Message, 0, len(all)+2), heartbeat)
+	for _, c := range all {
+		messages = append(messages, presenceMessage(c))
+	}
+	for some := range slices.Chunk(append(messages, presenceComplete), presenceBatchSize) {
+		if err := send(&clusterpb.Batch{Messages: some}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// presenceSet holds the presence that one sender has reported. It turns repeated reports and full lists into
+// joins and leaves that strictly alternate. The zero value is empty.
+type presenceSet struct {
+	mu      sync.RWMutex // guards the fields below
+	entries map[presenceKey]presenceEntry
+	list    uint64 // number of the current full list
+}
+
+type presenceKey struct {
+	tenant     entity.Tenant
+	user, room uint64
+}
+
+type presenceEntry struct {
+	user string
+	list uint64 // the last list that included the entry
+}
+
+// apply records a report, and returns true if it changes the set.
+func (s *presenceSet) apply(c entity.PresenceChange) bool {
+	key := presenceKey{c.Tenant, entity.UserNumber(c.Tenant, c.User), c.Room}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.entries == nil {
+		s.entries = map[presenceKey]presenceEntry{}
+	}
+	_, was := s.entries[key]
+	if s.entries[key] = (presenceEntry{c.User, s.list}); c.Left {
+		delete(s.entries, key)
+	}
+	return was == c.Left
+}
+
+// beginList marks all entries as stale until they are reported again.
+func (s *presenceSet) beginList() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.list++
+}
+
+// dropStale removes the entries that were not reported since beginList, and calls left for each.
+func (s *presenceSet) dropStale(left func(entity.PresenceChange)) {
+	var stale []entity.PresenceChange
+	s.mu.Lock()
+	for key, e := range s.entries {
+		if e.list != s.list {
+			delete(s.entries, key)
+			stale = append(stale, entity.PresenceChange{Tenant: key.tenant, User: e.user, Room: key.room, Left: true})
+		}
+	}
+	s.mu.Unlock()
+	for _, c := range stale {
+		left(c)
+	}
+}
+
+// online returns the users who are in the set, in their original order.
+func (s *presenceSet) online(tenant entity.Tenant, users []uint64) (found []uint64) {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	for _, user := range users {
+		if _, ok := s.entries[presenceKey{tenant, user, 0}]; ok {
+			found = append(found, user)
+		}
+	}
+	return found
+}
+
+// reporter is a node or a gateway that sends heartbeats and presence to this node.
+type reporter struct {
+	since         time.Time                         // when this node learned of it
+	lastHeartbeat atomic.Pointer[receivedHeartbeat] // nil until the first heartbeat
+
+	presence  presenceSet
+	reading   sync.Mutex // held while a stream updates presence
+	endStream atomic.Pointer[context.CancelFunc]
+}
+
+// silence returns the time since the last heartbeat, or since the reporter was added if none has arrived.
+func (r *reporter) silence() time.Duration {
+	if h := r.lastHeartbeat.Load(); h != nil {
+		return time.Since(h.at)
+	}
+	return time.Since(r.since)
+}
+
+func (r *reporter) alive() bool {
+	return r.lastHeartbeat.Load() != nil && r.silence() < livenessTimeout
+}
+
+// readReports ends the reporter's previous stream, and then runs read for a new one until ctx is done.
+func (g *group) readReports(ctx context.Context, r *reporter, read func(context.Context) error) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	if previous := r.endStream.Swap(&cancel); previous != nil {
+		(*previous)()
+	}
+	return g.serveUntil(ctx, func() error {
+		r.reading.Lock()
+		defer r.reading.Unlock()
+		if ctx.Err() != nil {
+			return errStreamClosed
+		}
+		r.presence.beginList()
+		return read(ctx)
+	})
+}
+
+// handlePresence processes a stream's presence messages, and ignores all others.
+func (g *group) handlePresence(r *reporter, m *clusterpb.Message) {
+	switch m := m.Kind.(type) {
+	case *clusterpb.Message_Presence:
+		if c := presenceFromProto(m.Presence); r.presence.apply(c) {
+			g.applyPresence(c)
+		}
+	case *clusterpb.Message_PresenceComplete:
+		r.presence.dropStale(g.applyPresence)
+	}
+}
+
+func (g *group) applyPresence(c entity.PresenceChange) {
+	g.Sessions.ApplyRemotePresence(c)
+	g.feeds.presenceChanged(c)
+}
+
+// watchLocalPresence reports this node's presence to the other nodes and the subscribed gateways.
+func (g *group) watchLocalPresence() {
+	changed := func(c entity.PresenceChange) {
+		g.broadcast(presenceMessage(c))
+		if c.Room == 0 || g.localSeats.apply(c) {
+			g.feeds.presenceChanged(c)
+		}
+	}
+	g.Sessions.WatchPresence(changed)
+	for _, c := range g.Sessions.LocalPresence() { // A single server has clients before it becomes a cluster.
+		changed(c)
+	}
+}
+
+// clearPresence ends the reporter's stream, and marks all its users as having left.
+func (g *group) clearPresence(r *reporter) {
+	if end := r.endStream.Swap(nil); end != nil {
+		(*end)()
+		g.spawn(func() {
+			r.reading.Lock()
+			defer r.reading.Unlock()
+			if r.endStream.Load() == nil { // Otherwise a new stream brings a full list.
+				r.presence.beginList()
+				r.presence.dropStale(g.applyPresence)
+			}
+		})
+	}
+}

@@ -1,0 +1,204 @@
+package httpapi
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io"
+	"log"
+	"net"
+	"net/http"
+	"net/http/httputil"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"kith/actors/entity"
+	"kith/gateway/ratelimit"
+)
+
+// A gatewayConn is a connection from a cluster's gateway, which is trusted like a proxy. Package cluster
+// implements it.
+type gatewayConn interface{ FromGateway() }
+
+// A Forwarder is the HTTP server of a cluster's gateway. It passes each request on to a node, which applies
+// all limits on requests. The Forwarder limits only connections: one is evictable unless it waits for a node.
+type Forwarder struct {
+	cfg         Config
+	server      *http.Server
+	proxy       *httputil.ReverseProxy
+	transport   *http.Transport
+	connMetrics connMetrics
+}
+
+const (
+	// forwardPools is the number of connection pools. A client's IP address selects one, and each pool
+	// prefers one node, so a resumed upload and the per-IP limits stay on that node.
+	forwardPools = 16
+	// maxIdlePerPool limits a pool's idle connections, which count toward their node's http.max_conns.
+	maxIdlePerPool = 4
+	// poolIdleTimeout is short, so that nodes rarely close a connection just as it is reused.
+	poolIdleTimeout = 5 * time.Second
+)
+
+type connKey struct{}
+
+// NewForwarder returns a Forwarder that reaches nodes through dial. Calls of dial with the same affinity
+// should prefer the same node.
+func NewForwarder(cfg Config, dial func(ctx context.Context, affinity uint64) (net.Conn, error), metrics prometheus.Registerer) (f *Forwarder, err error) {
+	f, discard := &Forwarder{cfg: cfg}, log.New(io.Discard, "", 0) // Errors can contain URLs, and therefore tokens.
+	f.transport = &http.Transport{
+		DisableCompression: true, MaxIdleConnsPerHost: maxIdlePerPool, IdleConnTimeout: poolIdleTimeout,
+		DialContext: func(ctx context.Context, _, addr string) (net.Conn, error) {
+			return dial(ctx, uint64(crc32.ChecksumIEEE([]byte(addr))))
+		},
+	}
+	f.proxy = &httputil.ReverseProxy{
+		Rewrite: f.rewrite, Transport: f.transport, ErrorHandler: writeForwardError, ErrorLog: discard,
+		ModifyResponse: func(r *http.Response) error { connOf(r.Request).MarkIdle(); return nil },
+	}
+	f.server = &http.Server{
+		Handler: f, ReadHeaderTimeout: cfg.HeaderTimeout, IdleTimeout: cfg.IdleTimeout, MaxHeaderBytes: cfg.MaxHeaderBytes, ErrorLog: discard,
+		ConnContext: func(ctx context.Context, c net.Conn) context.Context { return context.WithValue(ctx, connKey{}, c) },
+	}
+	f.connMetrics, err = newConnMetrics(metrics, "http", "the HTTP API")
+	return f, err
+}
+
+func connOf(r *http.Request) *conn { return r.Context().Value(connKey{}).(*conn) }
+
+// Serve accepts connections on ln until Shutdown is called.
+func (f *Forwarder) Serve(ln net.Listener) error {
+	err := f.server.Serve(newListener(ln, limits{conns: f.cfg.MaxConns, proxies: f.cfg.Proxies}, f.connMetrics))
+	if errors.Is(err, http.ErrServerClosed) {
+		return nil
+	}
+	return err
+}
+
+// forwardGrace is how long Shutdown waits for requests. Long polls and downloads never finish in time, and
+// their clients retry at another gateway.
+const forwardGrace = 3 * time.Second
+
+// Shutdown stops accepting requests, and closes all connections after forwardGrace or when ctx is done.
+func (f *Forwarder) Shutdown(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, forwardGrace)
+	defer cancel()
+	if f.server.Shutdown(ctx) != nil {
+		_ = f.server.Close() // The listener is already closed.
+	}
+	f.transport.CloseIdleConnections()
+}
+
+// ServeHTTP implements http.Handler.
+func (f *Forwarder) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	c := connOf(r)
+	if origin, ok := c.Conn.(upgradable); ok && origin.Upgradable() && r.Method == http.MethodGet && r.ContentLength == 0 &&
+		strings.EqualFold(r.Header.Get("Upgrade"), string(webSocket)) {
+		returnToLoop(w, r, origin)
+		return
+	}
+	r = r.Clone(r.Context())
+	r.Header.Del("Upgrade")
+	r.Header.Del("Expect") // Reading the body answers it.
+	if r.ContentLength == 0 {
+		c.MarkBusy()
+	} else {
+		_ = c.SetReadDeadline(time.Now().Add(f.cfg.BodyTimeout)) // Limits the draining of an unread body.
+		r.Body = &forwardedBody{Reader: r.Body, conn: c, timeout: f.cfg.BodyTimeout}
+	}
+	defer c.MarkIdle()
+	f.proxy.ServeHTTP(deadlineWriter{w, c, f.cfg.WriteTimeout}, r)
+}
+
+// returnToLoop hands a WebSocket handshake back to the event loops. See Server.withUpgrade.
+func returnToLoop(w http.ResponseWriter, r *http.Request, origin upgradable) {
+	c, buffered, err := http.NewResponseController(w).Hijack()
+	if err != nil {
+		return
+	}
+	defer c.Close() //nolint:errcheck // After an upgrade, this only frees the connection's slot.
+	request := bytes.NewBufferString(fmt.Sprintf("GET %s HTTP/1.1\r\nHost: %s\r\n", r.RequestURI, r.Host))
+	if r.Header.Write(request) == nil && buffered.Reader.Buffered() == 0 {
+		connOf(r).MarkBusy()
+		_ = origin.Upgrade(append(request.Bytes(), "\r\n"...)) // The client sees a closed connection, and retries.
+	}
+}
+
+// rewrite addresses a request to its pool, and replaces X-Forwarded-For with the client's IP address.
+func (f *Forwarder) rewrite(r *httputil.ProxyRequest) {
+	c := connOf(r.In)
+	client := ratelimit.PeerOf(c.RemoteAddr())
+	if c.proxied {
+		client = f.cfg.Proxies.Client(strings.Join(r.In.Header.Values("X-Forwarded-For"), ","))
+	}
+	pool := crc32.ChecksumIEEE(client.AsSlice()) % forwardPools
+	r.Out.URL.Scheme, r.Out.URL.Host, r.Out.URL.RawQuery = "http", "pool"+strconv.Itoa(int(pool)), r.In.URL.RawQuery
+	r.Out.Header.Set("X-Forwarded-For", "unknown")
+	if client.IsValid() {
+		r.Out.Header.Set("X-Forwarded-For", client.String())
+	}
+}
+
+// writeForwardError responds to a request that got no response from a node.
+func writeForwardError(w http.ResponseWriter, _ *http.Request, err error) {
+	refused, ok := errors.AsType[*entity.Error](err) // Only dialing fails with such an error.
+	if !ok {
+		refused = errNodeLost
+	}
+	p := ProblemOf(refused)
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.Header().Set("Retry-After", strconv.Itoa(int(retryAfter.Seconds())))
+	w.WriteHeader(p.Status)
+	_ = json.NewEncoder(w).Encode(p) // The client may have disconnected.
+}
+
+// forwardedBody is a request body that times out when the client stalls. Once it is complete, the request
+// only waits for the node.
+type forwardedBody struct {
+	io.Reader
+	conn    *conn
+	timeout time.Duration
+	err     error
+}
+
+// Read implements io.Reader.
+func (b *forwardedBody) Read(p []byte) (n int, err error) {
+	if b.err == nil {
+		_ = b.conn.SetReadDeadline(time.Now().Add(b.timeout)) // net/http clears it at the end of the body.
+		if n, b.err = b.Reader.Read(p); b.err == io.EOF {
+			b.conn.MarkBusy()
+		}
+	}
+	return n, b.err
+}
+
+// Close implements io.Closer. net/http closes the underlying body.
+func (*forwardedBody) Close() error { return nil }
+
+// deadlineWriter is a ResponseWriter that times out when the client stalls.
+type deadlineWriter struct {
+	http.ResponseWriter
+	conn    net.Conn
+	timeout time.Duration
+}
+
+// WriteHeader implements http.ResponseWriter.
+func (w deadlineWriter) WriteHeader(status int) {
+	_ = w.conn.SetWriteDeadline(time.Now().Add(w.timeout)) // If this fails, so does the write.
+	w.ResponseWriter.WriteHeader(status)
+}
+
+// Write implements http.ResponseWriter.
+func (w deadlineWriter) Write(b []byte) (int, error) {
+	_ = w.conn.SetWriteDeadline(time.Now().Add(w.timeout)) // If this fails, so does the write.
+	return w.ResponseWriter.Write(b)
+}
+
+// Unwrap lets http.ResponseController flush the response.
+func (w deadlineWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }

@@ -1,0 +1,93 @@
+package server
+
+import (
+	"bytes"
+	"encoding/json"
+
+	"kith/actors/entity"
+	"kith/actors/policy"
+	"kith/actors/tenancy"
+	"kith/gateway/auth"
+)
+
+// exportedTenant is what a node tells its gateways about a tenant: enough to verify tokens and apply limits.
+// It contains no private key.
+type exportedTenant struct {
+	Name      string           `json:"name"`
+	Number    entity.Tenant    `json:"number"`
+	Stored    bool             `json:"stored,omitempty"`
+	Suspended bool             `json:"suspended,omitempty"`
+	Profile   string           `json:"profile"`
+	Overrides map[string]int64 `json:"overrides,omitempty"`
+	Audience  string           `json:"audience,omitempty"`
+	Keys      json.RawMessage  `json:"keys"`
+}
+
+// exportTenant implements cluster.Config.ExportTenant.
+func exportTenant(t *tenancy.Tenant) ([]byte, error) {
+	tokens := tokensOf(t)
+	keys, err := auth.ExportKeys(tokens.Keys)
+	if err != nil {
+		return nil, err
+	}
+	return json.Marshal(exportedTenant{t.Name, t.Number, t.Stored, t.Suspended, t.Policy.Name, t.Policy.Overrides(), tokens.Audience, keys})
+}
+
+// gatewayTenant is the type of tenancy.Tenant.Settings on a gateway.
+type gatewayTenant struct {
+	exported []byte
+	tokens   *auth.Tenant
+}
+
+// gatewayTokensOf is like tokensOf, for a gateway's tenant.
+func gatewayTokensOf(t *tenancy.Tenant) *auth.Tenant {
+	if t == nil {
+		return nil
+	}
+	return t.Settings.(gatewayTenant).tokens
+}
+
+// updateTenants implements cluster.GatewayConfig.UpdateTenants.
+func (g *Gateway) updateTenants(exported [][]byte, all []entity.Tenant) {
+	var changed []*tenancy.Tenant
+	exists := map[entity.Tenant]bool{}
+	for _, number := range all {
+		exists[number] = true
+	}
+	for _, text := range exported {
+		if t, err := g.importTenant(text); err != nil {
+			g.Log.Error("failed to update a tenant; upgrade this gateway", "error", err)
+		} else if t != nil {
+			changed = append(changed, t)
+		}
+	}
+	var removed []entity.Tenant
+	for _, t := range g.Tenants.All() {
+		if !exists[t.Number] {
+			removed = append(removed, t.Number)
+		}
+	}
+	replaceTenants(g.Tenants, changed, removed, gatewayTokensOf)
+}
+
+// importTenant is the inverse of exportTenant. It returns nil if the tenant is unchanged.
+func (g *Gateway) importTenant(text []byte) (*tenancy.Tenant, error) {
+	var e exportedTenant
+	if err := json.Unmarshal(text, &e); err != nil {
+		return nil, err
+	}
+	old := g.Tenants.Get(e.Number)
+	if old != nil && bytes.Equal(old.Settings.(gatewayTenant).exported, text) {
+		return nil, nil
+	}
+	keys, err := auth.ImportKeys(e.Keys)
+	if err != nil {
+		return nil, err
+	}
+	pol := policy.WithOverrides(e.Profile, e.Overrides)
+	tokens, err := auth.NewTenant(auth.Tenant{Name: e.Name, Number: e.Number, Audience: e.Audience, Keys: keys, Policy: pol, Suspended: e.Suspended}, gatewayTokensOf(old))
+	if err != nil {
+		return nil, err
+	}
+	return &tenancy.Tenant{Name: e.Name, Number: e.Number, Policy: pol, Stored: e.Stored, Suspended: e.Suspended, Settings: gatewayTenant{text, tokens}}, nil
+}
