@@ -138,6 +138,7 @@ func (s *site) chapters() []chapter {
 			guide("regions", "Keep data in one region, and disclose transfers out of it."),
 			guide("calls-operations", "Open the relay's port for calls, and set its limits."),
 			guide("cluster", "Add nodes, upgrade without downtime, and recover from failures."),
+			guide("gateways", "Hold more connections, and restart nodes without disconnecting clients."),
 		}},
 		{"Reference", []page{
 			{Name: "events", Title: "Events and signals", About: "Every event and signal that the server sends to clients.", text: s.eventsPage},

@@ -270,14 +270,14 @@ func (g *Gateway) recoverCallback() {
 // Register adds the gateway's metrics to r.
 func (g *Gateway) Register(r prometheus.Registerer) {
 	gauge := func(name, help string, value func() int) prometheus.Collector {
-		return prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "kith_gateway_" + name, Help: help}, func() float64 { return float64(value()) })
+		return prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "kith_cluster_" + name, Help: help}, func() float64 { return float64(value()) })
 	}
 	r.MustRegister(
-		gauge("ready", "1 if this gateway can serve clients.", func() int { return countTrue(g.Ready() == nil) }),
+		gauge("gateway_ready", "1 if this gateway can serve clients.", func() int { return countTrue(g.Ready() == nil) }),
 		gauge("open_commands", "Commands from this gateway that are waiting to be committed.", func() int { open, _, _ := g.router.state(); return open }),
 		gauge("open_reads", "Reads from this gateway that are waiting for a node.", g.reads.count),
 		prometheus.NewCounterFunc(prometheus.CounterOpts{
-			Name: "kith_gateway_subscriptions_total", Help: "Times that this gateway has subscribed to a node's feed.",
+			Name: "kith_cluster_feed_subscriptions_total", Help: "Times that this gateway has subscribed to a node's feed.",
 		}, func() float64 { return float64(g.switches.Load()) }),
 	)
 }

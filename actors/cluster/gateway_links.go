@@ -26,7 +26,6 @@ type nodeLink struct {
 	tunnels     atomic.Pointer[tunnelGroup]
 
 	stalledAt time.Time // when its feed last stalled; owned by Gateway.run
-	failure   string    // the last error that was logged; owned by the link's goroutine
 }
 
 // tunnelGroup holds the context of a link's HTTP tunnels.
@@ -100,11 +99,7 @@ func (g *Gateway) updateLinks(ctx context.Context) {
 	for _, l := range links[known:] {
 		linkCtx, remove := context.WithCancel(ctx)
 		l.remove = remove
-		g.running.Go(func() {
-			redial(linkCtx, func(ctx context.Context, end context.CancelCauseFunc) {
-				g.logLinkError(linkCtx, l, g.runLink(ctx, end, l))
-			})
-		})
+		g.running.Go(func() { g.maintainLink(linkCtx, l) })
 	}
 }
 
@@ -126,6 +121,19 @@ func (g *Gateway) nodeAddresses() (addrs []string) {
 		addrs = append(addrs, m.Addr)
 	}
 	return addrs
+}
+
+// maintainLink reopens a link's stream until ctx is done. It logs a failure once, however often it repeats.
+func (g *Gateway) maintainLink(ctx context.Context, l *nodeLink) {
+	logged := ""
+	redial(ctx, func(stream context.Context, end context.CancelCauseFunc) {
+		began := time.Now()
+		err := g.runLink(stream, end, l)
+		if ctx.Err() == nil && (err.Error() != logged || time.Since(began) > 2*downTimeout) {
+			logged = err.Error()
+			g.Log.Warn("node is unreachable", "address", l.addr, "error", err)
+		}
+	})
 }
 
 // runLink runs one Feed stream until it fails, or the node is silent for downTimeout.
@@ -152,14 +160,6 @@ func (g *Gateway) runLink(ctx context.Context, end context.CancelCauseFunc, l *n
 		l.lastMessage.Store(new(time.Now()))
 		return g.handleBatch(l, b)
 	})
-}
-
-// logLinkError logs why a stream has ended, unless the previous one ended for the same reason.
-func (g *Gateway) logLinkError(ctx context.Context, l *nodeLink, err error) {
-	if ctx.Err() == nil && err.Error() != l.failure {
-		l.failure = err.Error()
-		g.Log.Warn("node is unreachable", "address", l.addr, "error", err)
-	}
 }
 
 func (g *Gateway) handleHeartbeat(l *nodeLink, text []byte) error {

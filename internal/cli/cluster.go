@@ -203,8 +203,11 @@ func (ClusterRevokeCmd) Help() string {
 }
 
 // Run implements `kith cluster revoke`.
-func (c *ClusterRevokeCmd) Run() error {
-	return c.change(os.Stdout, httpapi.ClusterRequest{Do: httpapi.ClusterRevoke, Name: c.ID})
+func (c *ClusterRevokeCmd) Run() error { return c.Execute(os.Stdout) }
+
+// Execute is like Run, but takes its inputs and outputs as arguments.
+func (c *ClusterRevokeCmd) Execute(out io.Writer) error {
+	return c.change(out, httpapi.ClusterRequest{Do: httpapi.ClusterRevoke, Name: c.ID})
 }
 
 // ClusterLeadCmd transfers leadership to a node.

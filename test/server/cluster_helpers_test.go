@@ -133,10 +133,16 @@ type tcpDevice struct {
 
 func (s *testServer) connect(t *testing.T, user, device string) *tcpDevice {
 	t.Helper()
+	return dialDevice(t, s.Socket, s.DeviceToken(t, user, device, time.Hour), nil)
+}
+
+// dialDevice connects to a node or a gateway, and recovers from the known positions.
+func dialDevice(t *testing.T, to *socket.Server, token string, known map[string]client.Position) *tcpDevice {
+	t.Helper()
 	l := &tcpDevice{events: make(chan *pb.Event, 100_000), signals: make(chan *pb.Event, 1000), ended: make(chan uint32, 1)}
 	var err error
 	l.Client, err = client.Dial(t.Context(), client.Config{
-		URL: "tcp://" + s.Socket.Addr(socket.Stream).String(), Token: s.DeviceToken(t, user, device, time.Hour),
+		URL: "tcp://" + to.Addr(socket.Stream).String(), Token: token, Known: known,
 		Event:        func(_ string, e *pb.Event) { l.events <- e },
 		Signal:       func(e *pb.Event) { l.signals <- e },
 		Disconnected: func(code uint32, _ string) { l.ended <- code },

@@ -19,7 +19,7 @@ func stallJoinRequest(t *testing.T, address string) net.Conn {
 		InsecureSkipVerify: true, NextProtos: []string{"h2"}, CurvePreferences: []tls.CurveID{tls.X25519}, //nolint:gosec // A stranger trusts anybody.
 	})
 	must(t, err)
-	t.Cleanup(func() { _ = c.NetConn().Close() }) // The node may have closed it.
+	t.Cleanup(func() { _ = c.NetConn().Close() })                                                             // The node may have closed it.
 	const preface, emptySettings = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", "\x00\x00\x00\x04\x00\x00\x00\x00\x00" // RFC 9113, section 3.4
 	_, err = io.WriteString(c, preface+emptySettings)
 	must(t, err)

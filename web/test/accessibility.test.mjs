@@ -246,7 +246,7 @@ browserTest('one reacts, votes, forwards and pins by keyboard alone', async (fix
   }
   await tabTo(ann, ann.page.getByRole('button', { name: 'Create' }));
   await keyboard.press('Enter');
-  await ann.log.getByRole('button', { name: 'blue' }).waitFor();
+  await ann.log.getByRole('button', { name: 'blue', disabled: false }).waitFor(); // A pending poll accepts no votes.
   await ann.page.getByRole('dialog').waitFor({ state: 'detached' });
   await toMessage(ann);
   for (let i = 0; i < 2; i++) await keyboard.press('ArrowRight');

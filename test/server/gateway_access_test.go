@@ -1,0 +1,174 @@
+package server_test
+
+import (
+	"bytes"
+	"crypto/ed25519"
+	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/base64"
+	"io"
+	"log/slog"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync"
+	"testing"
+
+	collector "go.opentelemetry.io/proto/otlp/collector/trace/v1"
+	tracepb "go.opentelemetry.io/proto/otlp/trace/v1"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/credentials"
+	"google.golang.org/grpc/metadata"
+	"google.golang.org/protobuf/proto"
+
+	"kith/actors/cluster/clusterpb"
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/internal/cli"
+	"kith/internal/server"
+	"kith/internal/server/servertest"
+)
+
+// dialAsGateway connects to a node with the key in a gateway's invitation, as an attacker who stole it would.
+func (s *testServer) dialAsGateway(t *testing.T, invitation string) clusterpb.ClusterClient {
+	decoded, err := base64.RawURLEncoding.DecodeString(strings.TrimPrefix(invitation, "kith-gateway-"))
+	must(t, err)
+	key := ed25519.NewKeyFromSeed(decoded[32:64])
+	der, err := x509.CreateCertificate(rand.Reader, &x509.Certificate{}, &x509.Certificate{}, key.Public(), key)
+	must(t, err)
+	conn, err := grpc.NewClient(s.Host.Status().Nodes[0].Address, grpc.WithNoProxy(), grpc.WithTransportCredentials(credentials.NewTLS(&tls.Config{
+		InsecureSkipVerify: true, Certificates: []tls.Certificate{{Certificate: [][]byte{der}, PrivateKey: key}}, //nolint:gosec // The attacker trusts anybody.
+	})))
+	must(t, err)
+	t.Cleanup(func() { conn.Close() })
+	return clusterpb.NewClusterClient(conn)
+}
+
+// firstReply returns the error of a stream's first response.
+func firstReply[S grpc.ClientStream](stream S, err error) error {
+	if err != nil {
+		return err
+	}
+	return stream.RecvMsg(&clusterpb.Empty{})
+}
+
+func TestGateway_KeyCannotActAsNode(t *testing.T) {
+	t.Parallel()
+	a := startNode(t, t.TempDir(), "a")
+	thief := a.dialAsGateway(t, a.inviteGateways(t).Join)
+	ctx := metadata.AppendToOutgoingContext(t.Context(), "kith-from", "7")
+	second := func(_ any, err error) error { return err }
+	must(t, firstReply(thief.Feed(ctx)))
+	for method, err := range map[string]error{
+		"Raft":         firstReply(thief.Raft(ctx)),
+		"Snapshot":     firstReply(thief.Snapshot(ctx, &clusterpb.SnapshotRequest{})),
+		"Gossip":       firstReply(thief.Gossip(ctx)),
+		"GetObject":    firstReply(thief.GetObject(ctx, &clusterpb.GetObjectRequest{})),
+		"PutObject":    firstReply(thief.PutObject(ctx)),
+		"DeleteObject": second(thief.DeleteObject(ctx, &clusterpb.DeleteObjectRequest{})),
+		"Join":         second(thief.Join(ctx, &clusterpb.JoinRequest{Id: 7, Name: "thief", Address: "127.0.0.1:1"})),
+		"Invoke":       second(thief.Invoke(ctx, &clusterpb.InvokeRequest{Procedure: "replay", Json: []byte("{}")})),
+	} {
+		servertest.WantError(t, method, err, "this key cannot make this request")
+	}
+}
+
+func TestGateway_CanCallOnlyAsUser(t *testing.T) {
+	t.Parallel()
+	a := startNode(t, t.TempDir(), "a")
+	g := a.startGateway(t, "g", a.inviteGateways(t))
+	tenant := a.Tenants.Named("demo").Number
+	ann := entity.UserCaller(tenant, "ann", "phone")
+	for _, test := range []struct {
+		method string
+		caller entity.Caller
+	}{
+		{"Accounts.Erase", ann}, {"Tenants.List", ann}, {"ServerKeys.Create", entity.Caller{Tenant: tenant}},
+		{"Users.Create", entity.KeyCaller(tenant, "key", "")}, {"Dialogs.List", entity.KeyCaller(tenant, "key", "ann")},
+		{"Dialogs.List", entity.UserCaller(tenant, "ann", "")}, {"Dialogs.List", entity.UserCaller(0, "ann", "phone")},
+	} {
+		m, result := a.Host.Registry.ByName(test.method), make(chan entity.Result, 1)
+		g.Cluster.Submit(&entity.Call{Method: m, To: test.caller.Ref(), Caller: test.caller, Req: m.New()}, func(r entity.Result) { result <- r })
+		if got := servertest.Receive(t, result).Err; got == nil || got.Reason != "not_for_gateways" {
+			t.Errorf("%s as %+v: %v, want not_for_gateways", test.method, test.caller, got)
+		}
+	}
+}
+
+func TestGateway_RevokedInvitationDisconnectsIt(t *testing.T) {
+	t.Parallel()
+	a := startNode(t, t.TempDir(), "a")
+	old, replacement := a.inviteGateways(t), a.inviteGateways(t)
+	revoked, kept := a.startGateway(t, "old", old), a.startGateway(t, "new", replacement)
+	var status bytes.Buffer
+	servertest.Eventually(t, "both gateways are listed", func() bool { return revoked.feed(a) != "" && kept.feed(a) != "" })
+	_ = (&cli.ClusterStatusCmd{ClusterFlags: a.clusterFlags()}).Execute(&status) // One node cannot tolerate a failure.
+	wantContains(t, "status", status.String(), "GATEWAY", old.ID, replacement.ID)
+
+	revoke := cli.ClusterRevokeCmd{ClusterFlags: a.clusterFlags(), ID: old.ID}
+	must(t, revoke.Execute(io.Discard))
+	servertest.Eventually(t, "the revoked gateway is not ready", func() bool { return revoked.Cluster.Ready() != nil })
+	servertest.WantError(t, "feed", firstReply(a.dialAsGateway(t, old.Join).Feed(t.Context())), "may have been revoked")
+	kept.connect(t, "ann", "phone")
+	servertest.WantError(t, "revoking twice", revoke.Execute(io.Discard), "there is no gateway invitation")
+}
+
+func TestGateway_InvitationsAreNotInterchangeable(t *testing.T) {
+	t.Parallel()
+	a, log := startNode(t, t.TempDir(), "a"), slog.New(slog.DiscardHandler)
+	_, err := tryStartNode(t, t.TempDir(), "b", "cluster.join="+a.inviteGateways(t).Join)
+	servertest.WantError(t, "a node with a gateway's invitation", err, "kith gateway")
+	_, err = server.NewGateway(servertest.Config(t, t.TempDir(), a.invite(t)...), log)
+	servertest.WantError(t, "a gateway with a node's invitation", err, "kith cluster invite --gateway")
+}
+
+func TestTracing_FollowsCommandFromGatewayToCommit(t *testing.T) {
+	t.Parallel()
+	var mu sync.Mutex // guards exported
+	exported := &collector.ExportTraceServiceRequest{}
+	otlp := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		body, err := io.ReadAll(r.Body)
+		mu.Lock()
+		defer mu.Unlock()
+		if err != nil || r.URL.Path != "/v1/traces" || (proto.UnmarshalOptions{Merge: true}).Unmarshal(body, exported) != nil {
+			t.Errorf("the collector cannot read a request to %s", r.URL.Path)
+		}
+	}))
+	t.Cleanup(otlp.Close)
+	set := []string{"tracing.endpoint=" + otlp.URL, "tracing.sample_one_in=1"}
+	a := startNode(t, t.TempDir(), "a", set...)
+	g := a.startGateway(t, "g", a.inviteGateways(t), set...)
+	id, _ := a.OpenDirect(t).Int64() // It is a number.
+	must(t, g.connect(t, "ann", "canary-device").Call(t.Context(), "Messages.Send",
+		&pb.SendRequest{ConversationId: uint64(id), Content: pb.TextContent("canary")}, &pb.SendResponse{}))
+
+	servertest.Eventually(t, "the trace is complete", func() bool {
+		mu.Lock()
+		defer mu.Unlock()
+		return strings.Join(childSpans(exported, "Messages.Send"), " ") == "mailbox step commit"
+	})
+	mu.Lock()
+	defer mu.Unlock()
+	if text := exported.String(); strings.Contains(text, "canary") || strings.Contains(text, `"ann"`) {
+		t.Errorf("a span identifies the user or the message: %s", text)
+	}
+}
+
+// childSpans returns the names of the children of the spans with a name.
+func childSpans(exported *collector.ExportTraceServiceRequest, name string) (children []string) {
+	var all []*tracepb.Span
+	for _, resource := range exported.ResourceSpans {
+		for _, scope := range resource.ScopeSpans {
+			all = append(all, scope.Spans...)
+		}
+	}
+	for _, parent := range all {
+		for _, span := range all {
+			if parent.Name == name && bytes.Equal(span.ParentSpanId, parent.SpanId) && bytes.Equal(span.TraceId, parent.TraceId) {
+				children = append(children, span.Name)
+			}
+		}
+	}
+	return children
+}
