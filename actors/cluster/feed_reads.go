@@ -50,6 +50,9 @@ func gatewayUser(t entity.Tenant, user, device string) (entity.Caller, bool) {
 // read starts a gateway's read. Its result is sent whenever it is ready, independently of other reads.
 func (s *subscription) read(r *clusterpb.Read) {
 	respond := func(result *clusterpb.ReadResult) {
+		if s.ended.Load() { // The read may have been canceled, and the gateway sends it again.
+			return
+		}
 		result.Id, result.Index = r.Id, s.machine.applying.Load()
 		s.out.put(&clusterpb.Message{Kind: &clusterpb.Message_ReadResult{ReadResult: result}})
 	}

@@ -240,7 +240,8 @@ func (g *Gateway) attach(ctx context.Context, index uint64, l leaderConn) {
 // checkContact disconnects all clients after downTimeout without both a working feed and a leader, because
 // their commands would hang and their reads would be stale.
 func (g *Gateway) checkContact(feedWorks bool) {
-	if _, attached, _ := g.router.state(); feedWorks && attached {
+	_, attached, _ := g.router.state()
+	if feedWorks && attached && g.leader.link != nil && g.leader.link.responds(livenessTimeout) {
 		g.lastContact = time.Now()
 	}
 	cut := time.Since(g.lastContact) > downTimeout

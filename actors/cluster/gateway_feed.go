@@ -40,11 +40,11 @@ func (g *Gateway) checkFeed() (works bool) {
 	} else if f.link != nil && time.Since(f.currentAt) > feedTimeout {
 		f.link.stalledAt = time.Now()
 	}
-	works = current && f.link.ready(feedTimeout)
 	if best := g.bestFeed(); best != nil && best != f.link {
 		g.subscribe(best)
+		return false // An isolated gateway must accept no command until the new feed has fixed its starting point.
 	}
-	return works
+	return current && f.link.ready(feedTimeout)
 }
 
 // bestFeed returns the node to subscribe to, or nil if none is ready. It spares the leader, which is the

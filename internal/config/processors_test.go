@@ -11,7 +11,7 @@ import (
 var leadsOutside = regexp.MustCompile(`url|server|issuer|endpoint|host|addr|directory|key_file|breached|proxy`)
 
 // nobodyElse has those of them that name nobody who gets people's data, or only complete another one.
-var nobodyElse = regexp.MustCompile(`^public_url$|^calls\.public_address$|^payments\.fake_url$|^tls\.acme_directory$|sign_in\.url$|secret_key_file$|(translator|transcriber|moderation|assistants\.demo)\.key_file$`)
+var nobodyElse = regexp.MustCompile(`^public_url$|^calls\.public_address$|^payments\.fake_url$|^tracing\.endpoint$|^tls\.acme_directory$|sign_in\.url$|secret_key_file$|(translator|transcriber|moderation|assistants\.demo)\.key_file$`)
 
 // eachText calls f with the key of each setting that is a text, and with a configuration in which only that is set.
 func eachText(of reflect.Type, key string, build func(reflect.Value) Config, f func(key string, c Config)) {

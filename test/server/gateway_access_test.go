@@ -2,6 +2,7 @@ package server_test
 
 import (
 	"bytes"
+	"context"
 	"crypto/ed25519"
 	"crypto/rand"
 	"crypto/tls"
@@ -57,7 +58,8 @@ func TestGateway_KeyCannotActAsNode(t *testing.T) {
 	t.Parallel()
 	a := startNode(t, t.TempDir(), "a")
 	thief := a.dialAsGateway(t, a.inviteGateways(t).Join)
-	ctx := metadata.AppendToOutgoingContext(t.Context(), "kith-from", "7")
+	ctx, cancel := context.WithTimeout(metadata.AppendToOutgoingContext(t.Context(), "kith-from", "7"), servertest.Timeout)
+	defer cancel()
 	second := func(_ any, err error) error { return err }
 	must(t, firstReply(thief.Feed(ctx)))
 	for method, err := range map[string]error{
