@@ -22,8 +22,8 @@ help: ## list the targets
 run: build ## start a server with demo data, stored in ./data
 	@exec bin/kith dev --keep
 
-cluster: build ## start the demo on three nodes that you can kill and restart
-	@exec bin/kith dev --nodes 3
+cluster: build ## start the demo on three nodes that you can kill and restart; GATEWAYS=2 adds gateways
+	@exec bin/kith dev --nodes 3 $(if $(GATEWAYS),--gateways $(GATEWAYS))
 
 build: ## build bin/kith; DEBUG=1 keeps debug information
 	@$(SCRIPTS)/build

@@ -34,10 +34,13 @@ type DevCmd struct {
 	Seed  uint64  `placeholder:"N" help:"Random seed for choosing log files and reactions. Default: random."`
 	Nodes int     `default:"1" placeholder:"N" help:"Number of nodes: 1, or 3 for a cluster whose nodes you can kill and restart from the keyboard."`
 
+	Gateways uint8 `placeholder:"N" help:"Number of gateways in front of the nodes, up to 6. Requires --nodes 3. Default: clients connect to the nodes."`
+
 	Model     string `placeholder:"URL" help:"URL of an OpenAI-compatible server, such as llama.cpp or Ollama, for the assistant and translation. Default: a fake model."`
 	ModelName string `placeholder:"NAME" help:"Model to use with --model. Default: the first chat model that the server lists."`
 
 	Behind    string `hidden:"" help:"Run as a development cluster node behind the proxy at this URL."`
+	AsGateway bool   `hidden:"" help:"With --behind, run as a gateway instead of a node."`
 	FakeModel string `hidden:"" help:"URL of the development cluster's fake model."`
 }
 
@@ -47,7 +50,7 @@ const maxClockSpeed = 600
 
 // Help returns the detailed help for `kith dev`.
 func (DevCmd) Help() string {
-	return "Examples:\n\n  kith dev\n  kith dev --clock 60\n  kith dev --nodes 3\n  kith dev --model http://127.0.0.1:11434/v1\n\n" +
+	return "Examples:\n\n  kith dev\n  kith dev --clock 60\n  kith dev --nodes 3\n  kith dev --nodes 3 --gateways 2\n  kith dev --model http://127.0.0.1:11434/v1\n\n" +
 		"Runs a server with simulated users who chat with each other and reply to your messages. Each one has its own " +
 		"connection and uses the public API. The simulation pauses while no real user is online. Press Ctrl-C to stop.\n\n" +
 		demo.StaffHint + "\n\n" +
@@ -98,6 +101,8 @@ func (c *DevCmd) run(cfg config.Config) (err error) {
 		return errors.New("--clock cannot be used with --keep: it would expire data early and leave future timestamps in the data directory")
 	case c.Nodes > 1 && (c.Nodes != devNodes || c.Keep || c.Clock > 1 || c.Logs != "" || cfg.TLS.Set() || cfg.IsPublic()):
 		return usage("--nodes must be 1 or 3; a 3-node cluster requires a loopback address and does not support TLS, --keep, --clock or --logs")
+	case c.Gateways > 0 && (c.Nodes != devNodes || c.Gateways > maxDevGateways):
+		return usage("--gateways requires --nodes 3, and must be at most 6")
 	case !c.Keep:
 		cfg.Backup.Schedule = ""                               // No later server would expire the backups of a temporary store.
 		if cfg.Backup.Dir, err = cfg.BackupDir(); err != nil { // Keep backups outside the temporary directory.

@@ -30,32 +30,40 @@ import (
 )
 
 const (
-	devNodes = 3
-	devPoll  = 250 * time.Millisecond // matches the interval at which nodes exchange status
+	devNodes       = 3
+	maxDevGateways = 9 - devNodes           // each process has a digit key
+	devPoll        = 250 * time.Millisecond // matches the interval at which nodes exchange status
 )
 
-// A devCluster implements `kith dev --nodes 3`: one process per node, behind a reverse proxy.
+// A devCluster implements `kith dev --nodes 3`: one process per node or gateway, behind a reverse proxy.
 type devCluster struct {
-	cfg        config.Config // DataDir is the first node's directory
-	dir, url   string
-	modelFlags []string // passed to each node
-	out        io.Writer
-	children   sync.WaitGroup
+	cfg         config.Config // DataDir is the first node's directory
+	dir, url    string
+	modelFlags  []string // passed to each node
+	gatewayJoin string   // the gateways' invitation
+	out         io.Writer
+	children    sync.WaitGroup
 
 	mu       sync.Mutex // guards the fields below and writes to out
-	nodes    [devNodes]devNode
-	nextNode int      // the proxy's round-robin counter
-	codes    []string // sign-in codes, newest first
-	board    string   // the status table at the bottom of the screen
+	nodes    []devNode  // the nodes, followed by the gateways; the length never changes
+	nextNode int        // the proxy's round-robin counter
+	codes    []string   // sign-in codes, newest first
+	board    string     // the status table at the bottom of the screen
 }
 
+// A devNode is the process of a node or a gateway.
 type devNode struct {
 	banner
 	process *os.Process // nil if the node is not running
 	ready   bool
 }
 
-func devName(i int) string { return fmt.Sprint("node-", i+1) }
+func devName(i int) string {
+	if i >= devNodes {
+		return fmt.Sprint("gateway-", i-devNodes+1)
+	}
+	return fmt.Sprint("node-", i+1)
+}
 
 // runNodes runs a cluster under the temporary directory cfg.DataDir until the user quits.
 func (c *DevCmd) runNodes(cfg config.Config, fakeModel string) error {
@@ -64,6 +72,7 @@ func (c *DevCmd) runNodes(cfg config.Config, fakeModel string) error {
 		return fmt.Errorf("listen for clients: %w", err)
 	}
 	d := &devCluster{cfg: cfg, dir: cfg.DataDir, url: "http://" + listener.Addr().String(), out: os.Stdout}
+	d.nodes = make([]devNode, devNodes+c.Gateways)
 	d.modelFlags = []string{"--fake-model=" + fakeModel, "--model=" + c.Model, "--model-name=" + c.ModelName}
 	d.cfg.DataDir = filepath.Join(d.dir, devName(0))
 	front := d.proxy()
@@ -104,13 +113,18 @@ func (c *DevCmd) runNodes(cfg config.Config, fakeModel string) error {
 
 func signInAddress(url string) string { return strings.Replace(url, "//127.0.0.1:", "//localhost:", 1) }
 
-// grow starts the first node, joins the other nodes by invitation, and sets up the demo.
+// grow starts the first node, joins the other nodes and the gateways by invitation, and sets up the demo.
 func (d *devCluster) grow(ctx context.Context, pace float64) (*demo.Town, error) {
-	for i := range devNodes {
+	for i := range len(d.nodes) {
 		var args []string
-		if i > 0 {
-			var invitation httpapi.Invitation
-			first := ClusterFlags{AdminFlags: d.adminFlags(0)}
+		var invitation httpapi.Invitation
+		switch first := (ClusterFlags{AdminFlags: d.adminFlags(0)}); {
+		case i == devNodes:
+			if err := first.do(httpapi.ClusterRequest{Do: httpapi.ClusterInviteGateway}, &invitation); err != nil {
+				return nil, err
+			}
+			d.gatewayJoin = invitation.Join
+		case i > 0 && i < devNodes:
 			if err := first.do(httpapi.ClusterRequest{Do: httpapi.ClusterInvite, Listen: "127.0.0.1:0"}, &invitation); err != nil {
 				return nil, err
 			}
@@ -158,7 +172,7 @@ func (d *devCluster) change(i int, do func(*devNode)) {
 	do(&d.nodes[i])
 }
 
-// start runs node i as a child process until ctx is done. The child exits when its stdin closes, so it
+// start runs node or gateway i as a child process until ctx is done. The child exits when its stdin closes, so it
 // cannot outlive this process.
 func (d *devCluster) start(ctx context.Context, i int, environ ...string) error {
 	dir := filepath.Join(d.dir, devName(i))
@@ -171,6 +185,9 @@ func (d *devCluster) start(ctx context.Context, i int, environ ...string) error 
 		"--listen-ws", "127.0.0.1:0", "--listen-internal", "127.0.0.1:0", "--set", "backup.schedule=", "--set", "cluster.name="+devName(i),
 		"--set", "payments.fake_url="+d.cfg.Payments.FakeURL)...)
 	cmd.Args[0], cmd.Env, cmd.Stderr, cmd.SysProcAttr = os.Args[0], append(os.Environ(), environ...), log, &syscall.SysProcAttr{Setpgid: true}
+	if i >= devNodes {
+		cmd.Args, cmd.Env = append(cmd.Args, "--as-gateway"), append(cmd.Env, "KITH_CLUSTER__JOIN="+d.gatewayJoin)
+	}
 	_, inErr := cmd.StdinPipe()
 	out, err := cmd.StdoutPipe()
 	if err = cmp.Or(inErr, err); err == nil {
@@ -194,18 +211,16 @@ func (d *devCluster) start(ctx context.Context, i int, environ ...string) error 
 	return nil
 }
 
-// pollStatus updates each node's readiness and returns the cluster status, preferably as reported by a
+// pollStatus updates each process's readiness and returns the cluster status, preferably as reported by a
 // ready node.
 func (d *devCluster) pollStatus(ctx context.Context) (s cluster.Status) {
 	s.Verdict = "No node is responding."
-	for i := range devNodes {
+	for i := range len(d.nodes) {
 		ctx, cancel := context.WithTimeout(ctx, 4*devPoll)
 		admin, ready := d.adminFlags(i), false
 		if admin.Addr != "" {
-			if resp, err := admin.send(ctx, http.MethodGet, "/readyz", nil); err == nil {
-				ready = resp.Body.Close() == nil
-			}
-			if its := (cluster.Status{}); (ready || s.Node == "") && admin.call(ctx, http.MethodGet, "/admin/cluster", nil, &its) == nil {
+			ready = isReady(ctx, admin.Addr)
+			if its := (cluster.Status{}); i < devNodes && (ready || s.Node == "") && admin.call(ctx, http.MethodGet, "/admin/cluster", nil, &its) == nil {
 				s = its
 			}
 		}
@@ -213,6 +228,16 @@ func (d *devCluster) pollStatus(ctx context.Context) (s cluster.Status) {
 		d.change(i, func(n *devNode) { n.ready = ready && n.process != nil })
 	}
 	return s
+}
+
+// isReady checks /readyz at an internal URL. It does not use AdminFlags, because a gateway has no data directory.
+func isReady(ctx context.Context, url string) bool {
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url+"/readyz", nil)
+	if err != nil {
+		return false
+	}
+	resp, err := http.DefaultClient.Do(req)
+	return err == nil && resp.Body.Close() == nil && resp.StatusCode == http.StatusOK
 }
 
 // handleKeys refreshes the status table and handles key presses until the user quits.
@@ -228,7 +253,7 @@ func (d *devCluster) handleKeys(ctx context.Context, keys <-chan byte) {
 		if key == 'q' {
 			return
 		}
-		for i := range devNodes {
+		for i := range len(d.nodes) {
 			switch n, named := d.node(i), key == byte('1'+i); {
 			case n.process != nil && (named || key == 'k' && s.Leader == devName(i)):
 				_ = n.process.Kill() // The process may have just exited.
@@ -243,15 +268,18 @@ func (d *devCluster) handleKeys(ctx context.Context, keys <-chan byte) {
 
 func (d *devCluster) statusTable(s cluster.Status) string {
 	p, text := paletteFor(d.out), "\n"
-	for i := range devNodes {
+	width := len(devName(len(d.nodes) - 1))
+	for i := range len(d.nodes) {
 		n, state, colour, more := d.node(i), "follower", green, ""
 		switch {
 		case n.process == nil:
-			if state, colour = "down", magenta; s.Spare > 0 {
+			if state, colour = "down", magenta; i < devNodes && s.Spare > 0 {
 				s.Verdict = "The other nodes have not detected the failure yet."
 			}
 		case !n.ready:
 			state, colour = "waiting", yellow
+		case i >= devNodes:
+			state = "ready"
 		case s.Leader == devName(i):
 			state, colour = "leader", bold+";"+green
 		}
@@ -260,12 +288,17 @@ func (d *devCluster) statusTable(s cluster.Status) string {
 				more = fmt.Sprintf("%3d clients   %s", seen.Connections, p.paint(faint, "kith console --addr "+strings.TrimPrefix(n.Internal, "http://")))
 			}
 		}
-		text += fmt.Sprintf("  %s  %s  %s\n", devName(i), p.paint(colour, fmt.Sprintf("%-8s", state)), more)
+		for _, seen := range s.Gateways {
+			if seen.Name == devName(i) && n.ready {
+				more = fmt.Sprintf("%3d clients   %s", seen.Connections, p.paint(faint, "feed from "+seen.Feed))
+			}
+		}
+		text += fmt.Sprintf("  %s  %-*s  %s  %s\n", p.paint(cyan, fmt.Sprint(i+1)), width, devName(i), p.paint(colour, fmt.Sprintf("%-8s", state)), more)
 	}
 	if s.Spare < 0 { // Replace the operator-oriented verdict with a simpler one.
 		s.Verdict = "No quorum. New messages are queued until a second node is running."
 	}
-	return text + "\n  " + s.Verdict + "\n\n" + p.paint(cyan, "  k: kill the leader   1, 2, 3: kill or start that node   q: quit") + "\n"
+	return text + "\n  " + s.Verdict + "\n\n" + p.paint(cyan, fmt.Sprintf("  k: kill the leader   1 to %d: kill or start that process   q: quit", len(d.nodes))) + "\n"
 }
 
 // show prints lines above the status table. A nonempty board replaces the table.
@@ -294,13 +327,16 @@ func singleKeys() (undo func()) {
 	return func() { _ = unix.IoctlSetTermios(unix.Stdin, unix.TCSETS, before) } // The terminal may be gone.
 }
 
-// runBehindProxy runs one node of a development cluster. It prints its addresses as JSON, followed by
-// sign-in codes, for the parent process to read.
+// runBehindProxy runs one node or gateway of a development cluster. It prints its addresses as JSON,
+// followed by sign-in codes, for the parent process to read.
 func (c *DevCmd) runBehindProxy() error {
 	go func() { // Exit when the parent process closes stdin.
 		_, _ = io.Copy(io.Discard, os.Stdin) // Treat a read error like EOF.
 		os.Exit(exitError)
 	}()
+	if c.AsGateway {
+		return (&GatewayCmd{Flags: c.Flags, JSON: true}).Run()
+	}
 	box := &signin.Mailbox{Terminal: os.Stdout}
 	serve := ServeCmd{Flags: c.Flags, JSON: true, adjust: func(cfg *config.Config) {
 		c.configureModel(cfg)

@@ -17,14 +17,15 @@ import (
 // proxyTimeout is how long a request waits for a ready node. It allows for several leader elections.
 const proxyTimeout = 5 * time.Second
 
-// proxy returns a handler that distributes requests round-robin across the ready nodes.
+// proxy returns a handler that distributes requests round-robin across the ready gateways, or across
+// the ready nodes if the cluster has no gateways.
 func (d *devCluster) proxy() *http.ServeMux {
 	mux := http.NewServeMux()
 	mux.Handle("/", &httputil.ReverseProxy{
 		Rewrite:   func(r *httputil.ProxyRequest) { r.Out.URL.Scheme, r.Out.URL.Host = "http", "nodes" },
 		Transport: &http.Transport{DialContext: d.dial, DisableKeepAlives: true, DisableCompression: true}, FlushInterval: -1,
 		ErrorHandler: func(w http.ResponseWriter, _ *http.Request, _ error) {
-			http.Error(w, "No node responded. At least 2 of the 3 nodes must be running.", http.StatusServiceUnavailable)
+			http.Error(w, "No server responded. At least 2 of the 3 nodes must be running, and a gateway if you use gateways.", http.StatusServiceUnavailable)
 		},
 	})
 	mux.HandleFunc(signin.MailboxPath, func(w http.ResponseWriter, r *http.Request) { // Serve the combined codes of all nodes.
@@ -44,10 +45,14 @@ func (d *devCluster) proxy() *http.ServeMux {
 func (d *devCluster) dial(ctx context.Context, network, _ string) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, proxyTimeout)
 	defer cancel()
+	targets := d.nodes
+	if len(targets) > devNodes {
+		targets = targets[devNodes:]
+	}
 	for ; ctx.Err() == nil; time.Sleep(devPoll / 10) {
 		d.mu.Lock()
 		d.nextNode++
-		n := d.nodes[d.nextNode%len(d.nodes)]
+		n := targets[d.nextNode%len(targets)]
 		d.mu.Unlock()
 		if n.ready {
 			if conn, err := new(net.Dialer).DialContext(ctx, network, strings.TrimPrefix(n.HTTP, "http://")); err == nil {
