@@ -1,4 +1,4 @@
-// The status of the cluster's nodes, as seen by the current node.
+// The status of the cluster's nodes and gateways, as seen by the current node.
 
 import { Icon } from '../ui/icons.tsx';
 import { useQuery } from './api.ts';
@@ -20,15 +20,26 @@ interface Node {
   free_bytes: number;
   backup?: string;
 }
+interface Gateway {
+  name: string;
+  invitation: string;
+  ready: boolean;
+  feed: string;
+  connections: number;
+  capacity: number;
+  version: string;
+}
 interface Status {
   node: string;
   leader?: string;
   nodes: Node[];
+  gateways: Gateway[];
+  gateway_invitations: unknown[];
   spare: number;
   verdict: string;
 }
 
-const State = ({ running, ready, away_ms = 0 }: Node) => (
+const State = ({ running, ready, away_ms = 0 }: Pick<Node, 'running' | 'ready' | 'away_ms'>) => (
   <span class={`chip ${ready ? 'good' : running ? 'warn' : 'bad'}`}>
     {ready ? 'ready' : running ? 'not ready' : `down for ${formatDuration(away_ms)}`}
   </span>
@@ -37,20 +48,38 @@ const State = ({ running, ready, away_ms = 0 }: Node) => (
 /** ifRunning shows a dash for a node that is down, because its last reported values are stale. */
 const ifRunning = (cell: (n: Node) => string) => (n: Node) => (n.running ? cell(n) : '–');
 
-/** Cluster lists the nodes. Cluster warnings arrive as notices, which Page renders. */
+const Gateways = ({ rows }: { rows: Gateway[] }) => (
+  <Card title="Gateways">
+    <Table
+      of="Gateways"
+      rows={rows}
+      none={['globe', 'No gateway is connected. Start one with kith gateway.']}
+      columns={[
+        ['Gateway', (g) => g.name],
+        ['Status', (g) => <State running ready={g.ready} />],
+        ['Clients', (g) => `${formatNumber(g.connections)} of ${formatNumber(g.capacity)}`, 'num'],
+        ['Feed node', (g) => g.feed || '–'],
+        ['Version', (g) => g.version || '–'],
+        ['Invitation', (g) => g.invitation],
+      ]}
+    />
+  </Card>
+);
+
+/** Cluster lists the nodes and the gateways. Cluster warnings arrive as notices, which Page renders. */
 export const Cluster = () => (
   <Page
     title="Cluster"
     says="Every node stores a full copy of the data. The cluster is available while a majority of voters are up."
     asked={useQuery<Status>('cluster', undefined, () => 1000)}
   >
-    {({ node, leader, nodes, spare, verdict }) =>
+    {({ node, leader, nodes, gateways, gateway_invitations, spare, verdict }) =>
       nodes.length ? (
         <>
           <PropertyList
             all={{ Health: verdict, Leader: leader ?? 'none', 'Spare nodes': Math.max(0, spare), 'Current node': node }}
           />
-          <Card>
+          <Card title="Nodes">
             <Table
               of="Nodes"
               rows={nodes}
@@ -78,6 +107,7 @@ export const Cluster = () => (
                 ),
             )}
           </Card>
+          {gateway_invitations.length > 0 && <Gateways rows={gateways} />}
         </>
       ) : (
         <Card>
