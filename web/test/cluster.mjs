@@ -1,4 +1,4 @@
-// Several servers behind one address, which passes each connection to a node that is ready.
+// Several servers behind one address, which passes each connection to a node or a gateway that is ready.
 
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
@@ -26,11 +26,12 @@ export class Cluster extends Server {
     return Object.assign(cluster, { key: cluster.nodes[0].key, port: cluster.front.address().port });
   }
 
+  gateways = []; // If there are any, they get all connections.
   #turn = 0;
 
   async #pass(near) {
     near.on('error', () => {}); // It is closed then.
-    const ready = await this.ready();
+    const ready = await this.ready(this.gateways.length ? this.gateways : this.nodes);
     if (!ready.length || near.destroyed) return near.destroy();
     const far = connect(ready[this.#turn++ % ready.length].port, '127.0.0.1');
     for (const [one, other] of [
@@ -43,8 +44,8 @@ export class Cluster extends Server {
         .pipe(other);
   }
 
-  async ready() {
-    return (await Promise.all(this.nodes.map(async (node) => (await isReady(node)) && node))).filter(Boolean);
+  async ready(servers = this.nodes) {
+    return (await Promise.all(servers.map(async (node) => (await isReady(node)) && node))).filter(Boolean);
   }
 
   /** status is what a node says. The command fails if none can be spared, and prints it all the same. */
@@ -80,6 +81,11 @@ export class Cluster extends Server {
     await this.isWhole();
   }
 
+  async addGateway() {
+    const name = `gateway-${this.gateways.length + 1}`;
+    this.gateways.push(await Server.gateway(this.nodes[0], `cluster.name=${name}`, 'log.level=error'));
+  }
+
   async leader() {
     return this.nodes[(await this.status((await this.ready())[0])).leader.at(-1) - 1];
   }
@@ -103,7 +109,8 @@ export class Cluster extends Server {
   async stop() {
     this.front.close();
     this.agent.destroy();
-    for (const node of this.nodes) node.process.kill('SIGKILL');
-    await Promise.allSettled(this.nodes.map((node) => node.stop())); // Each says that it was killed.
+    const servers = [...this.nodes, ...this.gateways];
+    for (const server of servers) server.process.kill('SIGKILL');
+    await Promise.allSettled(servers.map((server) => server.stop())); // Each says that it was killed.
   }
 }

@@ -82,6 +82,9 @@ async function sendsImage({ page }) {
   await page.getByRole('dialog').getByRole('button', { name: 'Send', exact: true }).click();
 }
 
+const seesImage = ({ log }) =>
+  until(true, () => log.locator('img[src^="blob:"]').evaluateAll((all) => all.some((image) => image.naturalWidth > 0)));
+
 browserTest(
   'cluster: two people talk while a server grows to three nodes, is restarted, and loses first its leader and then two nodes',
   async (fixture, t) => {
@@ -174,9 +177,7 @@ browserTest(
     const online = bob.page.getByRole('region', { name: 'Ann' }).getByText('online');
     await online.waitFor();
     await sendsImage(ann);
-    await until(true, () =>
-      bob.log.locator('img[src^="blob:"]').evaluateAll((all) => all.some((image) => image.naturalWidth > 0)),
-    );
+    await seesImage(bob);
     await ann.closesPage();
     await cluster.ends(cluster.nodes[1], 'SIGKILL');
     await online.waitFor({ state: 'detached' });
@@ -190,3 +191,33 @@ browserTest(
     await page.close();
   },
 );
+
+browserTest('cluster: behind a gateway, killing the leader disconnects nobody', async (fixture) => {
+  const cluster = (fixture.server = await Cluster.start());
+  await cluster.grows();
+  await cluster.addGateway();
+  const both = [await fixture.person('Ann'), await fixture.person('Bob')];
+  const [ann, bob] = both;
+  await fixture.direct(ann, bob);
+  await Promise.all([ann.opens('Bob'), bob.opens('Ann')]);
+  await sendsImage(ann);
+  await seesImage(bob);
+  await bob.writes('Before');
+  await ann.sees('Before');
+
+  let reconnects = 0;
+  for (const p of both) {
+    p.page.on('websocket', () => reconnects++);
+    p.refusals.push(502, 503); // An HTTP request fails if its node is killed while it answers.
+  }
+  await cluster.ends(await cluster.leader(), 'SIGKILL');
+  await Promise.all(both.map((p) => p.writes(`${p.name} is still here`)));
+  await Promise.all([ann.sees('Bob is still here'), bob.sees('Ann is still here')]);
+  assert.equal(reconnects, 0);
+
+  const page = await bob.context.browser().newPage();
+  await page.goto((await cluster.leader()).runCommand('console'));
+  await page.getByRole('link', { name: 'Cluster', exact: true }).click();
+  await page.getByRole('row', { name: /gateway-1 ready 2 of / }).waitFor();
+  await page.close();
+});

@@ -13,7 +13,7 @@ import { readSigningKey } from './keyring.mjs';
 export const binary = process.env.SERVER_BINARY ?? fileURLToPath(new URL('../../bin/kith', import.meta.url));
 
 /** The server takes no secret from its command line. */
-const secret = (setting) => setting.includes('secret=');
+const secret = (setting) => setting.includes('secret=') || setting.includes('join=kith-gateway-');
 const variable = (setting) => [
   `KITH_${setting.split('=')[0].toUpperCase().replaceAll('.', '__')}`,
   setting.split('=')[1],
@@ -35,6 +35,14 @@ export class Server {
     server.internal = new URL(ready.internal).host;
     server.key = await readSigningKey(join(server.dir, 'data'));
     return server;
+  }
+
+  /** gateway starts `kith gateway` with an invitation from a node. */
+  static async gateway(node, ...settings) {
+    const { join } = JSON.parse(node.runCommand('cluster', 'invite', '--gateway', '--json', '--listen=127.0.0.1:0'));
+    const server = await Server.#run(() => ['gateway', '--json'], [`cluster.join=${join}`, ...settings]);
+    const { http, internal } = JSON.parse(await server.#says(/^{.*/));
+    return Object.assign(server, { port: Number(new URL(http).port), internal: new URL(internal).host, key: node.key });
   }
 
   /** town starts `kith dev` with a clock that runs so much faster. */
