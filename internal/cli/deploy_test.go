@@ -38,32 +38,42 @@ func TestDeploy_NotifiesSystemd(t *testing.T) {
 	must(t, server.Wait())
 }
 
-// internal/tools/deploy checks the rest of the manifests.
-func TestDeploy_ManifestSettingsAreValid(t *testing.T) {
-	t.Parallel()
-	text, err := os.ReadFile("../../deploy/kubernetes.yaml")
-	must(t, err)
-	_, toml, _ := strings.Cut(string(text), "kith.toml: |\n")
-	toml, _, _ = strings.Cut(toml, "\n---\n")
-	file := filepath.Join(t.TempDir(), "kith.toml")
-	must(t, os.WriteFile(file, []byte(toml), 0o600))
+// chartSettings returns the text of a template in the Helm chart, and the settings of its pod kith-1.
+func chartSettings(t *testing.T, template string) (text string, cfg config.Config) {
+	for _, name := range []string{"_helpers.tpl", template} {
+		part, err := os.ReadFile("../../deploy/helm/kith/templates/" + name)
+		must(t, err)
+		text += string(part)
+	}
+	values := strings.NewReplacer("{{ $name }}", "kith", "$(KITH_CLUSTER__NAME)", "kith-1", "$(MACHINE)", "machine-1", "/etc/kith/kith.toml", os.DevNull,
+		"{{ .Values.publicURL }}", "https://chat.example.com", "{{ .Values.calls.domain }}", "calls.example.com",
+		`{{ join "," .Values.trustedProxies }}`, "10.0.0.0/8", "{{ toJson .Values.gateways.maxConnections }}", "30000")
 	var environ []string
-	for _, v := range regexp.MustCompile(`name: (KITH_\w+), (?:value: "?([^"}]*))?`).FindAllStringSubmatch(string(text), -1) {
-		value := strings.NewReplacer("$(KITH_CLUSTER__NAME)", "kith-1", "$(MACHINE)", "machine-1", "/etc/kith/kith.toml", file).Replace(v[2])
-		environ = append(environ, v[1]+"="+value)
+	for _, v := range regexp.MustCompile(`name: (KITH_\w+), value: "?([^"}]*)`).FindAllStringSubmatch(values.Replace(text), -1) {
+		environ = append(environ, v[1]+"="+v[2])
 	}
 	cfg, err := config.Load(config.Flags{}, environ)
 	must(t, err)
+	return text, cfg
+}
+
+// internal/tools/deploy checks the rest of the chart.
+func TestDeploy_ChartSettingsAreValid(t *testing.T) {
+	t.Parallel()
+	if _, cfg := chartSettings(t, "gateways.yaml"); cfg.MaxConnections != 30000 {
+		t.Errorf("a gateway's max_connections = %d, want 30000", cfg.MaxConnections)
+	}
+	text, cfg := chartSettings(t, "nodes.yaml")
 	if c := cfg.Cluster; len(c.Join) != 3 || c.Advertise != c.Join[1] {
 		t.Errorf("kith-1 is at %q, and the others look for it among %q", c.Advertise, c.Join)
 	}
 	_, port, _ := strings.Cut(cfg.Calls.Listen, ":")
 	for _, protocol := range []string{"UDP", "TCP"} {
-		if want := "containerPort: " + port + ", hostPort: " + port + ", protocol: " + protocol; !strings.Contains(string(text), want) {
+		if want := "containerPort: " + port + ", hostPort: " + port + ", protocol: " + protocol; !strings.Contains(text, want) {
 			t.Errorf("the call relay is not exposed: the manifest lacks %q", want)
 		}
 	}
-	if key := cfg.Encryption.Holders["main"].File; filepath.Dir(key) != "/run/kith" || !strings.Contains(string(text), "/secret/"+filepath.Base(key)+",") {
+	if key := cfg.Encryption.Holders["main"].File; filepath.Dir(key) != "/run/kith" || !strings.Contains(text, "/secret/"+filepath.Base(key)+",") {
 		t.Errorf("the encryption key is %q, want a secret that is copied to the memory volume", key)
 	}
 }

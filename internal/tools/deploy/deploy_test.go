@@ -3,18 +3,25 @@
 package deploy
 
 import (
+	stdjson "encoding/json"
 	"errors"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
+	"text/template"
 
 	apps "k8s.io/api/apps/v1"
+	autoscaling "k8s.io/api/autoscaling/v2"
 	core "k8s.io/api/core/v1"
+	networking "k8s.io/api/networking/v1"
 	policy "k8s.io/api/policy/v1"
 	meta "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/util/intstr"
 	"sigs.k8s.io/json"
 	"sigs.k8s.io/yaml"
@@ -28,66 +35,134 @@ func read(t *testing.T, name string) string {
 	return string(text)
 }
 
-type manifests struct {
-	config         core.ConfigMap
-	clients, nodes core.Service
-	budget         policy.PodDisruptionBudget
-	set            apps.StatefulSet
+// render expands a template of the chart with its default values. Helm's templates are Go templates, so
+// this needs only the few Helm functions that the chart uses. `make interop ONLY=helm` runs Helm itself.
+func render(t *testing.T, name string) string {
+	var values map[string]any
+	if err := yaml.UnmarshalStrict([]byte(read(t, "helm/kith/values.yaml")), &values); err != nil {
+		t.Fatal(err)
+	}
+	chart, err := template.New(name).Option("missingkey=error").Funcs(template.FuncMap{
+		"quote":     strconv.Quote,
+		"sha256sum": func(string) string { return "checksum" },
+		"join":      func(string, []any) string { return "list" },
+		"toJson":    func(v any) (string, error) { text, err := stdjson.Marshal(v); return string(text), err },
+	}).ParseGlob("../../../deploy/helm/kith/templates/*")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var out strings.Builder
+	if err := chart.Execute(&out, map[string]any{"Values": values, "Release": map[string]any{"Name": "kith"}}); err != nil {
+		t.Fatal(err)
+	}
+	return out.String()
 }
 
-// decode reads the manifests as an API server does with strict validation: no field may be unknown, doubled, or of another type.
-func decode(t *testing.T) (m manifests) {
-	objects := []any{&m.config, &m.clients, &m.nodes, &m.budget, &m.set}
-	documents := strings.Split(read(t, "kubernetes.yaml"), "\n---\n")
+// decode reads a template's manifests into objects as an API server does with strict validation: it rejects
+// unknown fields, duplicate fields and wrong types.
+func decode(t *testing.T, name string, objects ...runtime.Object) {
+	scheme := runtime.NewScheme()
+	groups := runtime.NewSchemeBuilder(apps.AddToScheme, autoscaling.AddToScheme, core.AddToScheme, networking.AddToScheme, policy.AddToScheme)
+	if err := groups.AddToScheme(scheme); err != nil {
+		t.Fatal(err)
+	}
+	documents := strings.Split(render(t, name), "\n---\n")
 	if len(documents) != len(objects) {
-		t.Fatalf("%d manifests, want %d", len(documents), len(objects))
+		t.Fatalf("%s has %d manifests, want %d", name, len(documents), len(objects))
 	}
 	for i, document := range documents {
+		want, _, unknown := scheme.ObjectKinds(objects[i])
 		text, syntax := yaml.YAMLToJSONStrict([]byte(document))
 		faults, err := json.UnmarshalStrict(text, objects[i])
-		if err := errors.Join(append(faults, syntax, err)...); err != nil {
-			t.Fatalf("manifest %d: %v", i+1, err)
+		if err := errors.Join(append(faults, unknown, syntax, err)...); err != nil {
+			t.Fatalf("%s, manifest %d: %v", name, i+1, err)
+		}
+		if got := objects[i].GetObjectKind().GroupVersionKind(); got != want[0] {
+			t.Errorf("%s, manifest %d: kind = %v, want %v", name, i+1, got, want[0])
 		}
 	}
+}
+
+type manifests struct {
+	clients, peers, gatewayClients core.Service
+	budget, gatewayBudget          policy.PodDisruptionBudget
+	network, gatewayNetwork        networking.NetworkPolicy
+	nodes                          apps.StatefulSet
+	gateways                       apps.Deployment
+	autoscaler                     autoscaling.HorizontalPodAutoscaler
+}
+
+func decodeChart(t *testing.T) (m manifests) {
+	decode(t, "nodes.yaml", new(core.ConfigMap), &m.clients, &m.peers, &m.budget, &m.nodes)
+	decode(t, "gateways.yaml", new(core.ConfigMap), &m.gatewayClients, &m.gatewayBudget, &m.autoscaler, &m.gateways)
+	decode(t, "network-policies.yaml", &m.network, &m.gatewayNetwork)
 	return m
 }
 
-func TestManifests_MatchSchema(t *testing.T) {
-	m := decode(t)
-	var got []string
-	for _, is := range []meta.TypeMeta{m.config.TypeMeta, m.clients.TypeMeta, m.nodes.TypeMeta, m.budget.TypeMeta, m.set.TypeMeta} {
-		got = append(got, is.APIVersion+" "+is.Kind)
+func TestChart_ReferencesResolve(t *testing.T) {
+	m := decodeChart(t)
+	node := m.nodes.Spec.Template
+	node.Spec.Volumes = append(node.Spec.Volumes, core.Volume{Name: m.nodes.Spec.VolumeClaimTemplates[0].Name})
+	checkPod(t, node, []core.Service{m.clients, m.peers}, m.nodes.Spec.Selector, m.budget.Spec.Selector, &m.network.Spec.PodSelector)
+	checkPod(t, m.gateways.Spec.Template, []core.Service{m.gatewayClients}, m.gateways.Spec.Selector, m.gatewayBudget.Spec.Selector, &m.gatewayNetwork.Spec.PodSelector)
+	if maps.Equal(node.Labels, m.gateways.Spec.Template.Labels) {
+		t.Error("nodes and gateways have the same labels")
 	}
-	if want := []string{"v1 ConfigMap", "v1 Service", "v1 Service", "policy/v1 PodDisruptionBudget", "apps/v1 StatefulSet"}; !slices.Equal(got, want) {
-		t.Errorf("the kinds are %q, want %q", got, want)
+	if m.nodes.Spec.ServiceName != m.peers.Name || !m.peers.Spec.PublishNotReadyAddresses || m.nodes.Spec.PodManagementPolicy != apps.ParallelPodManagement {
+		t.Error("nodes cannot find each other before they are ready")
+	}
+	if m.autoscaler.Spec.ScaleTargetRef.Name != m.gateways.Name || m.gateways.Spec.Replicas != nil {
+		t.Error("the autoscaler does not control the number of gateways")
 	}
 }
 
-func TestManifests_ReferencesResolve(t *testing.T) {
-	m := decode(t)
-	pod := m.set.Spec.Template
+// checkPod checks that the services and selectors match pod, and that its named ports and volumes exist.
+func checkPod(t *testing.T, pod core.PodTemplateSpec, services []core.Service, selectors ...*meta.LabelSelector) {
 	server := pod.Spec.Containers[0]
-	for _, selector := range []map[string]string{m.clients.Spec.Selector, m.nodes.Spec.Selector, m.budget.Spec.Selector.MatchLabels, m.set.Spec.Selector.MatchLabels} {
-		if name := selector["app.kubernetes.io/name"]; len(selector) != 1 || name == "" || name != pod.Labels["app.kubernetes.io/name"] {
-			t.Errorf("the selector %v does not find pods with %v", selector, pod.Labels)
+	var ports []intstr.IntOrString
+	for _, probe := range []*core.Probe{server.StartupProbe, server.LivenessProbe, server.ReadinessProbe} {
+		if probe != nil {
+			ports = append(ports, probe.HTTPGet.Port)
 		}
 	}
-	ports := []intstr.IntOrString{server.StartupProbe.HTTPGet.Port, server.LivenessProbe.HTTPGet.Port, server.ReadinessProbe.HTTPGet.Port}
-	for _, p := range slices.Concat(m.clients.Spec.Ports, m.nodes.Spec.Ports) {
-		ports = append(ports, p.TargetPort)
+	for _, s := range services {
+		selectors = append(selectors, &meta.LabelSelector{MatchLabels: s.Spec.Selector})
+		for _, p := range s.Spec.Ports {
+			ports = append(ports, p.TargetPort)
+		}
+	}
+	for _, s := range selectors {
+		if !maps.Equal(s.MatchLabels, pod.Labels) {
+			t.Errorf("selector = %v, want %v", s.MatchLabels, pod.Labels)
+		}
 	}
 	for _, port := range ports {
 		if !slices.ContainsFunc(server.Ports, func(p core.ContainerPort) bool { return p.Name == port.StrVal }) {
-			t.Errorf("the server has no port %s", &port)
+			t.Errorf("kith %s has no port %s", server.Args[0], &port)
 		}
 	}
 	for _, mount := range slices.Concat(server.VolumeMounts, pod.Spec.InitContainers[0].VolumeMounts) {
-		if mount.Name != m.set.Spec.VolumeClaimTemplates[0].Name && !slices.ContainsFunc(pod.Spec.Volumes, func(v core.Volume) bool { return v.Name == mount.Name }) {
-			t.Errorf("the pod has no volume %s", mount.Name)
+		if !slices.ContainsFunc(pod.Spec.Volumes, func(v core.Volume) bool { return v.Name == mount.Name }) {
+			t.Errorf("kith %s has no volume %s", server.Args[0], mount.Name)
 		}
 	}
-	if m.set.Spec.ServiceName != m.nodes.Name || !m.nodes.Spec.PublishNotReadyAddresses || m.set.Spec.PodManagementPolicy != apps.ParallelPodManagement {
-		t.Error("nodes that are not ready cannot meet")
+}
+
+func TestChart_GatewaysReadOnlyTheirOwnSecret(t *testing.T) {
+	pod := decodeChart(t).gateways.Spec.Template.Spec
+	var got []string
+	for _, v := range pod.Volumes {
+		if v.Secret != nil {
+			got = append(got, v.Secret.SecretName)
+		}
+	}
+	for _, v := range slices.Concat(pod.InitContainers[0].Env, pod.Containers[0].Env) {
+		if v.ValueFrom != nil && v.ValueFrom.SecretKeyRef != nil {
+			got = append(got, v.ValueFrom.SecretKeyRef.Name)
+		}
+	}
+	if want := []string{"kith-gateway"}; !slices.Equal(slices.Compact(got), want) {
+		t.Errorf("secrets = %q, want %q", got, want)
 	}
 }
 
