@@ -14,6 +14,15 @@ skip() { echo "${entry##*/}: skipped: $1" >&2; exit 77; }
 # require PROGRAM HINT fails unless PROGRAM is installed.
 require() { command -v "$1" >/dev/null || fail "$1 is not installed. $2"; }
 
+# await COMMAND... waits up to two minutes for the command to succeed. On a timeout, it prints ./*.log.
+await() {
+	local deadline=$((SECONDS + 120))
+	until "$@" >/dev/null 2>&1; do
+		((SECONDS < deadline)) || fail "timed out waiting for $*: $(tail ./*.log)"
+		sleep 0.2
+	done
+}
+
 # use_environment installs the suite's environment.yml, unless it is cached, and puts it on PATH.
 use_environment() {
 	local prefix=$INTEROP_CACHE/${entry##*/}-env spec=$entry/environment.yml

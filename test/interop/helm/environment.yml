@@ -1,0 +1,6 @@
+channels: [conda-forge]
+dependencies:
+  - etcd=3.4.16
+  - kubernetes-client=1.34.3
+  - kubernetes-helm=4.2.0
+  - kubernetes-server=1.34.3
