@@ -24,9 +24,15 @@ func init() {
 
 func TestDevNodes_SurviveLeaderLossAndExitWithParent(t *testing.T) {
 	t.Parallel()
+	for _, gateways := range []string{"--gateways=0", "--gateways=1"} {
+		t.Run(gateways, func(t *testing.T) { testDevNodes(t, gateways) })
+	}
+}
+
+func testDevNodes(t *testing.T, gateways string) {
 	ctx, cancel := context.WithTimeout(t.Context(), 4*servertest.Timeout)
 	defer cancel()
-	dev := exec.CommandContext(ctx, os.Args[0], "dev", "--nodes=3", "--listen-ws=127.0.0.1:0", "--set=storage.min_free_bytes=0")
+	dev := exec.CommandContext(ctx, os.Args[0], "dev", "--nodes=3", gateways, "--listen-ws=127.0.0.1:0", "--set=storage.min_free_bytes=0")
 	dev.Env, dev.Stderr = append(os.Environ(), "RUN_AS_KITH=1", "TMPDIR="+t.TempDir()), os.Stderr
 	keys, err := dev.StdinPipe()
 	must(t, err)
