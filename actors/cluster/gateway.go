@@ -74,7 +74,7 @@ type Gateway struct {
 
 // NewGateway returns a Gateway that is not connected yet. Call Start.
 func NewGateway(cfg GatewayConfig) (*Gateway, error) {
-	if !cfg.Settings.isGateway() {
+	if !cfg.Settings.IsGateway() {
 		return nil, errors.New("cluster.join must be a gateway invitation; create one on a node with kith cluster invite --gateway")
 	}
 	i, err := gatewayInvitation.parse(cfg.Settings.Join[0])

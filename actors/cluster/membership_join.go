@@ -196,7 +196,7 @@ func (f Folders) writeShared(files map[string][]byte) error {
 // Prepare joins the configured cluster if the data directory is empty, and fetches a snapshot if the node
 // needs one. It retries until ctx is done. Call it before opening the store.
 func Prepare(ctx context.Context, s Settings, f Folders, log *slog.Logger) error {
-	if s.isGateway() {
+	if s.IsGateway() {
 		return errors.New("cluster.join is a gateway's invitation; start this process with kith gateway")
 	}
 	c, err := f.readIdentity()

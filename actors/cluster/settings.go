@@ -67,7 +67,7 @@ func (s Settings) Check() error {
 	if s.KeptLogBytes < minLogBytes {
 		errs = append(errs, errors.New("cluster.log_retention_bytes must be at least 64KiB"))
 	}
-	if s.isGateway() {
+	if s.IsGateway() {
 		_, err := gatewayInvitation.parse(s.Join[0])
 		return errors.Join(append(errs, err)...)
 	}
@@ -106,4 +106,5 @@ func (s Settings) name() string {
 
 func (s Settings) isFounder() bool { return s.Founder != "" && s.Founder == s.name() }
 
-func (s Settings) isGateway() bool { return len(s.Join) > 0 && gatewayInvitation.matches(s.Join[0]) }
+// IsGateway reports whether Join is a gateway's invitation.
+func (s Settings) IsGateway() bool { return len(s.Join) > 0 && gatewayInvitation.matches(s.Join[0]) }

@@ -17,6 +17,9 @@ func (c Config) Warnings() (warnings []string) {
 		warn("trusted_proxies is empty, but clients can reach this server only through a proxy, " +
 			"so they share the rate limits of one IP address; add the proxy's address")
 	}
+	if c.Cluster.IsGateway() { // Its tenants come from the nodes.
+		return warnings
+	}
 	for _, name := range slices.Sorted(maps.Keys(c.Tenants)) {
 		t := c.Tenants[name]
 		if public && ratelimit.RequestsPerMinute.Of(&t.Policy) == 0 {

@@ -139,6 +139,9 @@ const startPollInterval = 10 * time.Millisecond
 // accepts clients. Any earlier, it would reject their tokens as invalid. Call Stop even if Start fails.
 func (g *Gateway) Start(ctx context.Context) (err error) {
 	g.Cluster.Start()
+	for _, warning := range g.Config.Warnings() {
+		g.Log.Warn(warning)
+	}
 	if g.InternalPort, err = net.Listen("tcp", g.Config.Listen.Internal); err != nil {
 		return fmt.Errorf("open listen.internal: %w", err)
 	}

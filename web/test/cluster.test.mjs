@@ -192,7 +192,7 @@ browserTest(
   },
 );
 
-browserTest('cluster: behind a gateway, killing the leader disconnects nobody', async (fixture) => {
+browserTest('gateways: killing the leader disconnects nobody', async (fixture) => {
   const cluster = (fixture.server = await Cluster.start());
   await cluster.grows();
   await cluster.addGateway();
@@ -208,7 +208,7 @@ browserTest('cluster: behind a gateway, killing the leader disconnects nobody', 
   let reconnects = 0;
   for (const p of both) {
     p.page.on('websocket', () => reconnects++);
-    p.refusals.push(502, 503); // An HTTP request fails if its node is killed while it answers.
+    p.refusals.push(502, 503, 504); // An HTTP request fails if its node is killed while it answers.
   }
   await cluster.ends(await cluster.leader(), 'SIGKILL');
   await Promise.all(both.map((p) => p.writes(`${p.name} is still here`)));

@@ -66,8 +66,8 @@ import './nearby.test.mjs';
 const concurrency = Number(process.env.CONCURRENCY || 5);
 const tests = selectTier(browserTests, process.env.TIER);
 
-/** Real-time media does not slow down on a busy machine: it stalls, and starves the other tests. */
-const isCall = (test) => /^calls?\b/.test(test.name);
+/** On a busy machine, real-time media stalls and starves the other tests, and a slow election disconnects clients. */
+const needsIdleMachine = (test) => /^(calls?|gateways)\b/.test(test.name);
 
 function register(selected) {
   for (const { name, run } of tests.filter(selected)) it(name, { timeout: 360_000 }, run);
@@ -76,6 +76,6 @@ function register(selected) {
 describe('the web client', { concurrency: 1 }, () => {
   before(() => shared.start({ preferShell: true }));
   after(() => shared.stop());
-  describe('in parallel', { concurrency }, () => register((test) => !isCall(test)));
-  describe('serially', { concurrency: 1 }, () => register(isCall));
+  describe('in parallel', { concurrency }, () => register((test) => !needsIdleMachine(test)));
+  describe('serially', { concurrency: 1 }, () => register(needsIdleMachine));
 });
