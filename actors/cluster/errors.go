@@ -50,6 +50,8 @@ var (
 		"this key cannot make this request to the cluster; if it is a gateway's, its invitation may have been revoked")
 	errNodeRemoved = entity.DefineError(entity.Conflict, "node_removed",
 		"this node was removed from its cluster")
+	errNodeStarting = entity.DefineError(entity.Overloaded, "node_starting",
+		"the node is still starting")
 	errStreamClosed = entity.DefineError(entity.Overloaded, "peer_stream_closed",
 		"the other node closed the stream")
 	errTooManyGateways = entity.DefineError(entity.TooLarge, "too_many_gateways",

@@ -32,7 +32,7 @@ type feedStream struct {
 // Feed implements clusterpb.ClusterServer.
 func (s service) Feed(stream clusterpb.Cluster_FeedServer) error {
 	if !s.begun.Load() {
-		return errNodeBehind
+		return errNodeStarting
 	}
 	gateway, err := s.sendingGateway(stream.Context())
 	if err != nil {

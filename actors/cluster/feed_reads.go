@@ -60,6 +60,10 @@ func (s *subscription) read(r *clusterpb.Read) {
 		s.readQuery(query, respond)
 		return
 	}
+	if token := r.GetToken(); token != nil {
+		respond(&clusterpb.ReadResult{Error: s.VerifyToken(string(token)).Proto()})
+		return
+	}
 	viewer, ok := gatewayUser(entity.Tenant(r.Viewer.GetTenant()), r.Viewer.GetUser(), r.Viewer.GetDevice())
 	if !ok {
 		respond(&clusterpb.ReadResult{Error: errNotForGateways.Proto()})

@@ -29,7 +29,7 @@ func (g *group) putObject(ctx context.Context, p *peer, name string, length int6
 func (s service) PutObject(stream clusterpb.Cluster_PutObjectServer) error {
 	f := s.files.Load()
 	if f == nil {
-		return errNodeBehind
+		return errNodeStarting
 	}
 	first, err := stream.Recv()
 	if err == nil {
@@ -57,7 +57,7 @@ func (g *group) getObject(ctx context.Context, p *peer, req *clusterpb.GetObject
 func (s service) GetObject(req *clusterpb.GetObjectRequest, stream clusterpb.Cluster_GetObjectServer) error {
 	f := s.files.Load()
 	if f == nil {
-		return errNodeBehind
+		return errNodeStarting
 	}
 	return s.sendChunks(stream.Send, func(send chunkWriter) error {
 		body, err := f.openLocal(stream.Context(), req)
@@ -86,7 +86,7 @@ func (f *Files) openLocal(ctx context.Context, req *clusterpb.GetObjectRequest) 
 func (s service) DeleteObject(_ context.Context, req *clusterpb.DeleteObjectRequest) (*clusterpb.Empty, error) {
 	f := s.files.Load()
 	if f == nil {
-		return nil, errNodeBehind
+		return nil, errNodeStarting
 	}
 	return &clusterpb.Empty{}, f.uploads.DeleteCopy(req.Name)
 }

@@ -178,7 +178,7 @@ func (g *Gateway) checkNow() {
 }
 
 func (g *Gateway) heartbeat() *Heartbeat {
-	h := &Heartbeat{ID: g.router.id, Name: g.Name(), Version: g.Version, Contract: entity.Contract, Ready: g.Ready() == nil, NodeInfo: g.Describe()}
+	h := &Heartbeat{ID: g.router.id, Name: g.Name(), Version: g.Version, Contract: entity.Contract, Ready: g.Ready() == nil, Seeds: g.seeds, NodeInfo: g.Describe()}
 	if !g.isolated.Load() { // An isolated gateway does not resume, so nodes need not retain their logs for it.
 		h.Applied = g.router.seen.Load()
 	}

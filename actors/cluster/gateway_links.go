@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/binary"
 	"encoding/json"
+	"errors"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -123,15 +124,20 @@ func (g *Gateway) nodeAddresses() (addrs []string) {
 	return addrs
 }
 
+var errNodeSilent = errors.New("the node has stopped responding")
+
 // maintainLink reopens a link's stream until ctx is done. It logs a failure once, however often it repeats.
 func (g *Gateway) maintainLink(ctx context.Context, l *nodeLink) {
 	logged := ""
 	redial(ctx, func(stream context.Context, end context.CancelCauseFunc) {
 		began := time.Now()
 		err := g.runLink(stream, end, l)
+		if cause := context.Cause(stream); cause == errNodeSilent || cause == errTooSlow {
+			err = cause
+		}
 		if ctx.Err() == nil && (err.Error() != logged || time.Since(began) > 2*downTimeout) {
 			logged = err.Error()
-			g.Log.Warn("node is unreachable", "address", l.addr, "error", err)
+			g.Log.Warn("no connection to a node", "address", l.addr, "error", err)
 		}
 	})
 }
@@ -153,7 +159,7 @@ func (g *Gateway) runLink(ctx context.Context, end context.CancelCauseFunc, l *n
 			end(l.out.sendTo(ctx, stream.Send))
 		}
 	})
-	silent := time.AfterFunc(downTimeout, func() { end(context.DeadlineExceeded) })
+	silent := time.AfterFunc(downTimeout, func() { end(errNodeSilent) })
 	defer silent.Stop()
 	return receiveAll(stream.Recv, func(b *clusterpb.Batch) error {
 		silent.Reset(downTimeout)

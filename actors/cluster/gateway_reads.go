@@ -129,6 +129,13 @@ func (g *Gateway) query(call *entity.Call, done func(entity.Result)) {
 	})
 }
 
+// VerifyToken asks a node to check a token, and calls done with nil if it is valid.
+func (g *Gateway) VerifyToken(token string, done func(*entity.Error)) {
+	g.reads.start(&clusterpb.Read{Kind: &clusterpb.Read_Token{Token: []byte(token)}}, func(r *clusterpb.ReadResult) {
+		done(entity.ErrorFromProto(r.Error))
+	})
+}
+
 func viewerToProto(c entity.Caller) *clusterpb.Viewer {
 	return &clusterpb.Viewer{Tenant: uint32(c.Tenant), User: c.User, Device: c.Device}
 }

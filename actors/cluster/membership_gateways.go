@@ -196,10 +196,11 @@ const gatewayWarningPercent = 80
 
 // addGatewayStatus adds the gateways and their warnings to s.
 func (g *group) addGatewayStatus(s *Status) {
-	for _, k := range g.machine.membership.Load().GatewayKeys {
+	r := g.machine.membership.Load()
+	for _, k := range r.GatewayKeys {
 		s.GatewayInvitations = append(s.GatewayInvitations, GatewayInvitation{k.id(), k.Created})
 	}
-	connections, capacity, outdated := 0, 0, false
+	connections, capacity, outdated, fewSeeds := 0, 0, false, false
 	for _, p := range g.gateways.all() {
 		if !p.alive() {
 			continue
@@ -207,10 +208,16 @@ func (g *group) addGatewayStatus(s *Status) {
 		h := p.lastHeartbeat.Load()
 		s.Gateways = append(s.Gateways, GatewayStatus{h.Name, gatewayKey{Pin: p.pin[:]}.id(), h.Ready, h.Feed, h.Connections, h.Capacity, h.Version})
 		connections, capacity, outdated = connections+h.Connections, capacity+h.Capacity, outdated || h.Contract < entity.Contract
+		unknown := slices.DeleteFunc(slices.Clone(r.Members), func(m member) bool { return slices.Contains(h.Seeds, m.Addr) })
+		fewSeeds = fewSeeds || len(unknown) > len(r.Members)/2
 	}
 	slices.SortFunc(s.Gateways, func(a, b GatewayStatus) int { return cmp.Compare(a.Name, b.Name) })
 	if connections*100 > capacity*gatewayWarningPercent {
 		s.Warnings = append(s.Warnings, "The gateways use more than 80% of their max_connections. Add a gateway.")
+	}
+	if fewSeeds {
+		s.Warnings = append(s.Warnings, "A gateway's invitation lacks the addresses of most nodes. It may be unable to start while a node is down. "+
+			"Create a new invitation, or add the addresses to the gateway's cluster.join.")
 	}
 	if outdated {
 		s.Warnings = append(s.Warnings, "A gateway runs an older version of Kith. New API methods are unavailable until it is upgraded.")

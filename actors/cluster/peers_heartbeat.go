@@ -33,6 +33,7 @@ type Heartbeat struct {
 
 	Members []member `json:"members,omitempty"` // only from a node to a gateway
 	Feed    string   `json:"feed,omitempty"`    // only from a gateway: the node that it subscribes to
+	Seeds   []string `json:"seeds,omitempty"`   // only from a gateway: the addresses that it tries at startup
 
 	NodeInfo
 }

@@ -75,7 +75,8 @@ func (s Settings) Check() error {
 	case s.Listen != "":
 		errs = append(errs, checkAddresses(s.Listen, s.Advertise))
 	case len(s.Join) > 0 || s.Founder != "":
-		errs = append(errs, errors.New("cluster.listen is required; set it to the address that other nodes use to reach this node"))
+		errs = append(errs, errors.New("cluster.listen is required; set it to the address that other nodes use to reach this node. "+
+			"For a gateway, set cluster.join to an invitation from kith cluster invite --gateway instead"))
 	}
 	if slices.ContainsFunc(s.Join, nodeInvitation.matches) {
 		_, err := nodeInvitation.parse(s.Join[0])

@@ -4,7 +4,11 @@ import (
 	"context"
 	"io"
 	"net"
+	"net/netip"
 	"slices"
+
+	"github.com/cespare/xxhash/v2"
+	"google.golang.org/grpc/metadata"
 
 	"kith/actors/cluster/clusterpb"
 )
@@ -13,20 +17,33 @@ import (
 // forwards HTTP requests to a node instead, through tunnels. Each side bridges the stream to a net.Pipe,
 // which adds deadlines.
 
-// tunnelConn is a node's end of a tunnel.
-type tunnelConn struct{ net.Conn }
+// clientField is the metadata key for the IP address of a tunnel's client.
+const clientField = "kith-client"
 
-// FromGateway tells the HTTP server to trust the connection's X-Forwarded-For header.
-func (tunnelConn) FromGateway() {}
+// tunnelConn is a node's end of a tunnel. It appears to come from the client, so the node's limits per IP
+// address apply as they do without gateways.
+type tunnelConn struct {
+	net.Conn
+	client netip.Addr
+}
+
+// RemoteAddr implements net.Conn.
+func (c tunnelConn) RemoteAddr() net.Addr {
+	return net.TCPAddrFromAddrPort(netip.AddrPortFrom(c.client, 0))
+}
 
 // Tunnel implements clusterpb.ClusterServer.
 func (s service) Tunnel(stream clusterpb.Cluster_TunnelServer) error {
 	if !s.begun.Load() {
-		return errNodeBehind
+		return errNodeStarting
+	}
+	client, err := netip.ParseAddr(textField(stream.Context(), clientField))
+	if err != nil {
+		return errInvalidPeerRequest
 	}
 	local, served := net.Pipe()
 	defer local.Close() //nolint:errcheck // Closing a pipe never fails.
-	if err := s.ServeHTTP(stream.Context(), tunnelConn{served}); err != nil {
+	if err := s.ServeHTTP(stream.Context(), tunnelConn{served, client}); err != nil {
 		return err
 	}
 	if err := stream.Send(&clusterpb.Chunk{}); err != nil {
@@ -40,16 +57,17 @@ func (s service) Tunnel(stream clusterpb.Cluster_TunnelServer) error {
 	return nil
 }
 
-// DialHTTP opens a connection to the HTTP server of a ready node. Calls with the same affinity prefer the
-// same node.
-func (g *Gateway) DialHTTP(ctx context.Context, affinity uint64) (net.Conn, error) {
+// DialHTTP opens a connection to the HTTP server of a ready node, on behalf of a client. Each client
+// prefers one node, so that its unfinished uploads and its limits stay there.
+func (g *Gateway) DialHTTP(ctx context.Context, client netip.Addr) (net.Conn, error) {
+	affinity := xxhash.Sum64(client.AsSlice())
 	ready := slices.DeleteFunc(g.allLinks(), func(l *nodeLink) bool { return !l.ready(livenessTimeout) })
 	for len(ready) > 0 && ctx.Err() == nil {
 		best := preferredLink(ready, affinity, func(_ *nodeLink, h *Heartbeat) int { return countTrue(!h.Unfit) })
 		if best == nil {
 			break
 		}
-		if conn, err := g.openTunnel(best); err == nil { // The link logs persistent failures.
+		if conn, err := g.openTunnel(best, client); err == nil { // The link logs persistent failures.
 			return conn, nil
 		}
 		ready = slices.DeleteFunc(ready, func(l *nodeLink) bool { return l == best })
@@ -57,9 +75,9 @@ func (g *Gateway) DialHTTP(ctx context.Context, affinity uint64) (net.Conn, erro
 	return nil, errClusterUnreachable
 }
 
-func (g *Gateway) openTunnel(l *nodeLink) (net.Conn, error) {
+func (g *Gateway) openTunnel(l *nodeLink, client netip.Addr) (net.Conn, error) {
 	ctx, end := context.WithCancelCause(l.tunnels.Load().ctx)
-	stream, err := g.transport.bulkClient(address{addr: l.addr}).Tunnel(ctx)
+	stream, err := g.transport.bulkClient(address{addr: l.addr}).Tunnel(metadata.AppendToOutgoingContext(ctx, clientField, client.String()))
 	if err == nil {
 		err = receiveWithin(connectTimeout, stream, &clusterpb.Chunk{}, end)
 	}

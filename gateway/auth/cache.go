@@ -66,7 +66,7 @@ func (c *Cache) Verify(token string) (entity.Caller, Lease, *entity.Error) {
 	case !known.keyStatus.Revoked():
 		return known.caller, Lease{time.UnixMilli(known.expires), known.issued, known.keyStatus, known.born, known.phone}, nil
 	}
-	t, err := c.verifier.verify(token)
+	t, err := c.verifier.verify(token, false)
 	switch {
 	case err == nil:
 		c.remember(cacheEntry{

@@ -42,7 +42,7 @@ type Key struct {
 	// MinIssued is the earliest accepted "iat" claim in Unix seconds. If it is not zero, the claim is
 	// required. It excludes tokens that the key signed for a deleted tenant with the same name.
 	MinIssued int64
-	material  any        // ed25519.PublicKey, *rsa.PublicKey, *ecdsa.PublicKey; []byte for HS256
+	material  any        // ed25519.PublicKey, *rsa.PublicKey, *ecdsa.PublicKey; []byte or withheldSecret for HS256
 	own       bool       // whether the server signs access tokens with this key
 	keyStatus *KeyStatus // set when the key is added to a Verifier
 }
@@ -69,6 +69,9 @@ func (k Key) equal(other Key) bool {
 		theirs, ok := other.material.([]byte)
 		return ok && subtle.ConstantTimeCompare(secret, theirs) == 1
 	}
+	if hash, ok := k.material.(withheldSecret); ok {
+		return hash == other.material
+	}
 	public, ok := k.material.(interface{ Equal(crypto.PublicKey) bool })
 	return ok && public.Equal(other.material)
 }
@@ -83,6 +86,8 @@ func (k Key) check() error {
 		fits = k.Algorithm == RS256
 	case *ecdsa.PublicKey:
 		fits = k.Algorithm == ES256
+	case withheldSecret:
+		fits = k.Algorithm == HS256
 	case []byte:
 		fits = k.Algorithm == HS256 && len(material) >= minSecretBytes
 	}

@@ -27,7 +27,7 @@ const maxKidBytes = 256
 const maxUnixSeconds = 253402300799
 
 // Renewable reports whether a client can recover from err by getting a new token.
-func Renewable(err *entity.Error) bool { return err == ErrExpired || err == ErrUnknownKey }
+func Renewable(err *entity.Error) bool { return err.Is(ErrExpired) || err.Is(ErrUnknownKey) }
 
 // A Tenant contains the settings that a Verifier needs to check one tenant's tokens. Create it with
 // NewTenant.
@@ -172,7 +172,7 @@ func checkKeys(keys []Key) error {
 // another Unauthorized error for any other invalid token, and ErrTenantSuspended for a suspended tenant.
 // Errors never contain any part of the token.
 func (v *Verifier) Verify(token string) (entity.Caller, Lease, *entity.Error) {
-	t, err := v.verify(token)
+	t, err := v.verify(token, false)
 	return t.caller, t.lease, err
 }
 
@@ -183,7 +183,7 @@ type verifiedToken struct {
 	until  time.Time // expiry time plus the tenant's leeway
 }
 
-func (v *Verifier) verify(token string) (verifiedToken, *entity.Error) {
+func (v *Verifier) verify(token string, skipWithheld bool) (verifiedToken, *entity.Error) {
 	if token == "" {
 		return verifiedToken{}, ErrTokenRequired
 	}
@@ -206,9 +206,12 @@ func (v *Verifier) verify(token string) (verifiedToken, *entity.Error) {
 			return nil, err
 		}
 		key, err = tenant.key(t)
+		if _, withheld := key.material.(withheldSecret); withheld {
+			return nil, ErrSecretWithheld
+		}
 		return key.material, err
 	})
-	if err != nil {
+	if err != nil && !(skipWithheld && errors.Is(err, ErrSecretWithheld)) {
 		return verifiedToken{}, parserError(err)
 	}
 	expires, refused := tenant.checkTimes(claims, v.now(), v.latest())

@@ -2,18 +2,20 @@ package httpapi
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"io"
 	"log"
 	"net"
 	"net/http"
 	"net/http/httputil"
+	"net/netip"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -21,10 +23,6 @@ import (
 	"kith/actors/entity"
 	"kith/gateway/ratelimit"
 )
-
-// A gatewayConn is a connection from a cluster's gateway, which is trusted like a proxy. Package cluster
-// implements it.
-type gatewayConn interface{ FromGateway() }
 
 // A Forwarder is the HTTP server of a cluster's gateway. It passes each request on to a node, which applies
 // all limits on requests. The Forwarder limits only connections: one is evictable unless it waits for a node.
@@ -37,30 +35,36 @@ type Forwarder struct {
 }
 
 const (
-	// forwardPools is the number of connection pools. A client's IP address selects one, and each pool
-	// prefers one node, so a resumed upload and the per-IP limits stay on that node.
-	forwardPools = 16
-	// maxIdlePerPool limits a pool's idle connections, which count toward their node's http.max_conns.
-	maxIdlePerPool = 4
-	// poolIdleTimeout is short, so that nodes rarely close a connection just as it is reused.
-	poolIdleTimeout = 5 * time.Second
+	// maxIdleTunnels limits the idle connections to nodes, which count toward their http.max_conns.
+	maxIdleTunnels = 64
+	// maxIdlePerClient is enough for a backend that makes many calls in parallel.
+	maxIdlePerClient = 16
+	// tunnelIdleTimeout is short, so that nodes rarely close a connection just as it is reused.
+	tunnelIdleTimeout = 5 * time.Second
 )
 
-type connKey struct{}
+type (
+	connKey    struct{}
+	requestKey struct{}
+)
 
-// NewForwarder returns a Forwarder that reaches nodes through dial. Calls of dial with the same affinity
-// should prefer the same node.
-func NewForwarder(cfg Config, dial func(ctx context.Context, affinity uint64) (net.Conn, error), metrics prometheus.Registerer) (f *Forwarder, err error) {
+// NewForwarder returns a Forwarder that reaches nodes through dial. Each connection carries the requests of
+// one client's IP address.
+func NewForwarder(cfg Config, dial func(ctx context.Context, client netip.Addr) (net.Conn, error), metrics prometheus.Registerer) (f *Forwarder, err error) {
 	f, discard := &Forwarder{cfg: cfg}, log.New(io.Discard, "", 0) // Errors can contain URLs, and therefore tokens.
 	f.transport = &http.Transport{
-		DisableCompression: true, MaxIdleConnsPerHost: maxIdlePerPool, IdleConnTimeout: poolIdleTimeout,
+		DisableCompression: true, MaxIdleConns: maxIdleTunnels, MaxIdleConnsPerHost: maxIdlePerClient, IdleConnTimeout: tunnelIdleTimeout,
 		DialContext: func(ctx context.Context, _, addr string) (net.Conn, error) {
-			return dial(ctx, uint64(crc32.ChecksumIEEE([]byte(addr))))
+			client, err := netip.ParseAddrPort(addr) // See rewrite.
+			if err != nil {
+				return nil, err
+			}
+			return dial(ctx, client.Addr())
 		},
 	}
 	f.proxy = &httputil.ReverseProxy{
 		Rewrite: f.rewrite, Transport: f.transport, ErrorHandler: writeForwardError, ErrorLog: discard,
-		ModifyResponse: func(r *http.Response) error { connOf(r.Request).MarkIdle(); return nil },
+		ModifyResponse: func(r *http.Response) error { forwardingOf(r.Request).stopWaiting(); return nil },
 	}
 	f.server = &http.Server{
 		Handler: f, ReadHeaderTimeout: cfg.HeaderTimeout, IdleTimeout: cfg.IdleTimeout, MaxHeaderBytes: cfg.MaxHeaderBytes, ErrorLog: discard,
@@ -103,16 +107,18 @@ func (f *Forwarder) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		returnToLoop(w, r, origin)
 		return
 	}
-	r = r.Clone(r.Context())
+	state := &forwarding{conn: c}
+	defer state.stopWaiting()
+	r = r.Clone(context.WithValue(r.Context(), requestKey{}, state))
 	r.Header.Del("Upgrade")
 	r.Header.Del("Expect") // Reading the body answers it.
 	if r.ContentLength == 0 {
-		c.MarkBusy()
+		state.startWaiting()
 	} else {
+		c.unread.Store(true)
 		_ = c.SetReadDeadline(time.Now().Add(f.cfg.BodyTimeout)) // Limits the draining of an unread body.
-		r.Body = &forwardedBody{Reader: r.Body, conn: c, timeout: f.cfg.BodyTimeout}
+		r.Body = &forwardedBody{Reader: r.Body, forwarding: state, timeout: f.cfg.BodyTimeout}
 	}
-	defer c.MarkIdle()
 	f.proxy.ServeHTTP(deadlineWriter{w, c, f.cfg.WriteTimeout}, r)
 }
 
@@ -130,50 +136,79 @@ func returnToLoop(w http.ResponseWriter, r *http.Request, origin upgradable) {
 	}
 }
 
-// rewrite addresses a request to its pool, and replaces X-Forwarded-For with the client's IP address.
+// rewrite uses the client's IP address as the URL's host, by which the transport pools connections. The Host
+// header is unchanged.
 func (f *Forwarder) rewrite(r *httputil.ProxyRequest) {
 	c := connOf(r.In)
 	client := ratelimit.PeerOf(c.RemoteAddr())
 	if c.proxied {
-		client = f.cfg.Proxies.Client(strings.Join(r.In.Header.Values("X-Forwarded-For"), ","))
+		client = cmp.Or(f.cfg.Proxies.Client(strings.Join(r.In.Header.Values("X-Forwarded-For"), ",")), client)
 	}
-	pool := crc32.ChecksumIEEE(client.AsSlice()) % forwardPools
-	r.Out.URL.Scheme, r.Out.URL.Host, r.Out.URL.RawQuery = "http", "pool"+strconv.Itoa(int(pool)), r.In.URL.RawQuery
-	r.Out.Header.Set("X-Forwarded-For", "unknown")
-	if client.IsValid() {
-		r.Out.Header.Set("X-Forwarded-For", client.String())
-	}
+	r.Out.URL.Scheme, r.Out.URL.Host, r.Out.URL.RawQuery = "http", netip.AddrPortFrom(client, 80).String(), r.In.URL.RawQuery
+	r.Out.Header.Set("X-Forwarded-For", client.String()) // Some routes are only for requests that no proxy has forwarded.
 }
 
 // writeForwardError responds to a request that got no response from a node.
 func writeForwardError(w http.ResponseWriter, _ *http.Request, err error) {
-	refused, ok := errors.AsType[*entity.Error](err) // Only dialing fails with such an error.
+	refused, ok := errors.AsType[*entity.Error](err) // Only dialing and the request body fail with such an error.
 	if !ok {
 		refused = errNodeLost
 	}
 	p := ProblemOf(refused)
 	w.Header().Set("Content-Type", "application/problem+json")
-	w.Header().Set("Retry-After", strconv.Itoa(int(retryAfter.Seconds())))
+	if p.RetryAfter > 0 {
+		w.Header().Set("Retry-After", strconv.Itoa(int(p.RetryAfter.Seconds())))
+	}
 	w.WriteHeader(p.Status)
 	_ = json.NewEncoder(w).Encode(p) // The client may have disconnected.
 }
 
-// forwardedBody is a request body that times out when the client stalls. Once it is complete, the request
-// only waits for the node.
+// forwarding protects a request's connection from eviction while it waits for a node: from the end of its
+// body to the start of the response. Those can happen in either order, on different goroutines.
+type forwarding struct {
+	conn *conn
+
+	mu       sync.Mutex // guards answered
+	answered bool
+}
+
+func forwardingOf(r *http.Request) *forwarding { return r.Context().Value(requestKey{}).(*forwarding) }
+
+func (f *forwarding) startWaiting() {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if !f.answered {
+		f.conn.MarkBusy()
+	}
+}
+
+func (f *forwarding) stopWaiting() {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.answered = true
+	f.conn.MarkIdle()
+}
+
+// forwardedBody is a request body that times out when the client stalls.
 type forwardedBody struct {
 	io.Reader
-	conn    *conn
+	*forwarding
 	timeout time.Duration
 	err     error
 }
 
 // Read implements io.Reader.
 func (b *forwardedBody) Read(p []byte) (n int, err error) {
-	if b.err == nil {
-		_ = b.conn.SetReadDeadline(time.Now().Add(b.timeout)) // net/http clears it at the end of the body.
-		if n, b.err = b.Reader.Read(p); b.err == io.EOF {
-			b.conn.MarkBusy()
-		}
+	if b.err != nil {
+		return 0, b.err
+	}
+	_ = b.conn.SetReadDeadline(time.Now().Add(b.timeout)) // net/http clears it at the end of the body.
+	switch n, b.err = b.Reader.Read(p); {
+	case b.err == io.EOF:
+		b.conn.unread.Store(false)
+		b.startWaiting()
+	case b.err != nil:
+		b.err = errMalformedBody
 	}
 	return n, b.err
 }

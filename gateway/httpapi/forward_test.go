@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"net/netip"
 	"strings"
 	"testing"
 	"time"
@@ -19,7 +20,7 @@ import (
 func startForwarder(t *testing.T, cfg Config, node http.HandlerFunc) string {
 	backend := httptest.NewServer(node)
 	t.Cleanup(backend.Close)
-	f, err := NewForwarder(cfg, func(ctx context.Context, _ uint64) (net.Conn, error) {
+	f, err := NewForwarder(cfg, func(ctx context.Context, _ netip.Addr) (net.Conn, error) {
 		return new(net.Dialer).DialContext(ctx, "tcp", backend.Listener.Addr().String())
 	}, prometheus.NewRegistry())
 	if err != nil {
@@ -102,5 +103,23 @@ func TestForwarder_EvictsStalledRequestButNotWaitingOne(t *testing.T) {
 	close(release)
 	if status, _ := readForwarded(t, poll); status != http.StatusOK {
 		t.Errorf("the long poll got %d", status)
+	}
+}
+
+func TestForwarder_BodyThatEndsAfterResponseStaysEvictable(t *testing.T) {
+	l := newListener(nil, limits{conns: 1}, connMetrics{open: prometheus.NewGauge(prometheus.GaugeOpts{})})
+	client, _ := net.Pipe()
+	state := &forwarding{conn: l.admit(client)}
+	state.stopWaiting()
+	if _, err := io.ReadAll(&forwardedBody{Reader: strings.NewReader("late"), forwarding: state}); err != nil || state.conn.evictable == nil {
+		t.Errorf("after the body (%v), the connection cannot be evicted", err)
+	}
+}
+
+func TestForwarder_RejectsMalformedBody(t *testing.T) {
+	addr := startForwarder(t, DefaultConfig(), func(_ http.ResponseWriter, r *http.Request) { _, _ = io.Copy(io.Discard, r.Body) })
+	status, body := readForwarded(t, sendRaw(t, addr, "POST / HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\nnot hex\r\n"))
+	if status != http.StatusBadRequest || !strings.Contains(body, errMalformedBody.Reason) {
+		t.Errorf("got %d %s, want %s", status, body, errMalformedBody.Reason)
 	}
 }

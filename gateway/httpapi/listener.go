@@ -83,8 +83,7 @@ func isTemporary(err error) bool {
 // admit registers a connection, or returns nil if that would exceed a limit.
 func (l *listener) admit(raw net.Conn) *conn {
 	peer := ratelimit.PeerOf(raw.RemoteAddr())
-	_, fromGateway := raw.(gatewayConn)
-	c := &conn{Conn: raw, listener: l, proxied: fromGateway || l.limits.proxies.Trust(peer)}
+	c := &conn{Conn: raw, listener: l, proxied: l.limits.proxies.Trust(peer)}
 	if !c.proxied {
 		c.prefix = ratelimit.AddressOf(peer)
 	}

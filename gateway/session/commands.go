@@ -123,7 +123,7 @@ func (s *Session) run(cmd *protocol.Command) {
 	case cmd.Rpc != nil:
 		s.rpc(cmd.Id, m, cmd.Rpc.Data)
 	case cmd.Refresh != nil:
-		s.refresh(cmd.Id, cmd.Refresh)
+		s.verify(cmd, cmd.Refresh.Token, s.refresh)
 	case cmd.Subscribe != nil:
 		s.subscribe(cmd.Id, cmd.Subscribe)
 	default:
@@ -171,9 +171,10 @@ func (s *Session) runLocal(cmd *protocol.Command) {
 	}
 }
 
-// refresh replaces the session's token with a new one for the same user and device.
-func (s *Session) refresh(id uint32, req *protocol.RefreshRequest) {
-	caller, lease, err := s.hub.verifier.Verify(req.Token)
+// refresh replaces the session's token with a new one for the same user and device. It takes the result of
+// verifying that token.
+func (s *Session) refresh(cmd *protocol.Command, caller entity.Caller, lease auth.Lease, err *entity.Error) {
+	id := cmd.Id
 	if err == nil && caller != s.caller {
 		err = errTokenIdentityChanged
 	}

@@ -40,6 +40,12 @@ type Verifier interface {
 	Verify(token string) (entity.Caller, auth.Lease, *entity.Error)
 }
 
+// A RemoteVerifier is a Verifier that can return auth.ErrSecretWithheld.
+type RemoteVerifier interface {
+	// VerifyRemotely checks such a token with the help of a node. It must not block.
+	VerifyRemotely(token string, done func(entity.Caller, auth.Lease, *entity.Error))
+}
+
 // A Conn is the connection of one session.
 type Conn interface {
 	// Dirty signals that the session has data to flush. It is called from any goroutine, at most once

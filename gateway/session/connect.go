@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/centrifugal/protocol"
@@ -46,11 +47,28 @@ func (c clientID) String() string {
 
 // connect handles the first command of a session.
 func (s *Session) connect(cmd *protocol.Command) {
-	if !s.begin() {
+	if s.begin() {
+		s.verify(cmd, cmd.Connect.Token, s.onConnectVerified)
+	}
+}
+
+// verify checks a command's token, and passes the result to then. On a gateway, that may happen later.
+func (s *Session) verify(cmd *protocol.Command, token string, then func(*protocol.Command, entity.Caller, auth.Lease, *entity.Error)) {
+	caller, lease, err := s.hub.verifier.Verify(token)
+	if err != auth.ErrSecretWithheld {
+		then(cmd, caller, lease, err)
 		return
 	}
+	retained := wire.CloneCommand(cmd)
+	s.hub.verifier.(RemoteVerifier).VerifyRemotely(strings.Clone(token), func(caller entity.Caller, lease auth.Lease, err *entity.Error) {
+		defer s.hub.flush()
+		defer s.recoverPanic()
+		then(retained, caller, lease, err)
+	})
+}
+
+func (s *Session) onConnectVerified(cmd *protocol.Command, caller entity.Caller, lease auth.Lease, refusal *entity.Error) {
 	req := cmd.Connect
-	caller, lease, refusal := s.hub.verifier.Verify(req.Token)
 	if refusal != nil {
 		s.refuse(cmd.Id, refusal)
 		return

@@ -131,9 +131,9 @@ func capConnections(wanted, reserve int) (int, error) {
 	room := files - reserve
 	switch {
 	case room < 1:
-		return 0, fmt.Errorf("the open file limit is %d, and the store and the other listeners may need %d; raise it (ulimit -n)", files, reserve)
+		return 0, fmt.Errorf("the open file limit is %d, and other parts of the server may need %d; raise it (ulimit -n)", files, reserve)
 	case wanted > room:
-		return 0, fmt.Errorf("max connections is %d, but the open file limit is %d and %d are reserved for the store and the other listeners; "+
+		return 0, fmt.Errorf("max connections is %d, but the open file limit is %d and %d are reserved for other parts of the server; "+
 			"lower it to at most %d, or raise the limit (ulimit -n)", wanted, files, reserve, room)
 	case wanted == 0:
 		return room, nil

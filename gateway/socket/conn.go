@@ -312,11 +312,15 @@ func (c *conn) message(m wire.Message) bool {
 		c.session.Fail(&wire.Error{Code: wire.CloseUnsupported, Msg: session.BadKind.Reason})
 	default:
 		c.session.Receive(m.Data)
-		if c.unauthenticated != nil && c.session.Authenticated() {
-			c.leaveUnauthenticated()
-		}
+		c.checkAuthenticated()
 	}
 	return true
+}
+
+func (c *conn) checkAuthenticated() {
+	if c.unauthenticated != nil && c.session.Authenticated() {
+		c.leaveUnauthenticated()
+	}
 }
 
 // A client may send ten pings per second on average, and 100 at once. SDKs send one every
@@ -379,6 +383,7 @@ func (c *conn) flush() {
 	case c.session == nil, c.phase == phaseClosed:
 		return
 	}
+	c.checkAuthenticated() // A gateway may have verified the token in the background.
 	over := c.session.Flush()
 	if c.phase == phaseClosed {
 		return

@@ -207,7 +207,15 @@ func (c *ClusterRevokeCmd) Run() error { return c.Execute(os.Stdout) }
 
 // Execute is like Run, but takes its inputs and outputs as arguments.
 func (c *ClusterRevokeCmd) Execute(out io.Writer) error {
-	return c.change(out, httpapi.ClusterRequest{Do: httpapi.ClusterRevoke, Name: c.ID})
+	var s cluster.Status
+	if err := c.do(httpapi.ClusterRequest{Do: httpapi.ClusterRevoke, Name: c.ID}, &s); err != nil {
+		return err
+	}
+	if c.JSON {
+		return printJSON(out, s)
+	}
+	_, err := fmt.Fprintf(out, "Revoked the invitation %s. Its gateways will disconnect their clients within a few seconds.\n", c.ID)
+	return err
 }
 
 // ClusterLeadCmd transfers leadership to a node.

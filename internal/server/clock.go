@@ -51,8 +51,12 @@ type monotonicVerifier struct {
 // Verify is like auth.Cache.Verify, but returns the lease's expiry on the monotonic clock.
 func (v monotonicVerifier) Verify(token string) (entity.Caller, auth.Lease, *entity.Error) {
 	caller, lease, err := v.Cache.Verify(token)
+	return caller, v.convert(lease), err
+}
+
+func (v monotonicVerifier) convert(lease auth.Lease) auth.Lease {
 	lease.Expires = monotonicNow().Add(lease.Expires.Sub(v.now()))
-	return caller, lease, err
+	return lease
 }
 
 // restoredAt returns when the store was created or last restored, in Unix seconds. If that is unknown, it

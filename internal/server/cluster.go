@@ -42,7 +42,8 @@ func (n *Node) openCluster() error {
 	n.Host = cluster.New(cluster.Config{
 		Settings: n.Config.ClusterSettings(), Folders: n.Config.ClusterFolders(), DB: n.DB, Version: Version, Sessions: eventListener{n.hub, n},
 		OnLead: n.lead, OnStepDown: n.stepDown, Describe: n.about, ExportTenant: exportTenant,
-		ServeHTTP: func(ctx context.Context, c net.Conn) error { return n.Socket.ServeTunnel(ctx, c) },
+		VerifyToken: func(token string) *entity.Error { _, _, err := n.tokens.Verify(token); return err },
+		ServeHTTP:   func(ctx context.Context, c net.Conn) error { return n.Socket.ServeTunnel(ctx, c) },
 		OnReconnect: func() {
 			n.fileSync.requested.Add(1)
 			select {

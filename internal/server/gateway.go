@@ -18,7 +18,6 @@ import (
 	"kith/actors/entity"
 	"kith/actors/policy"
 	"kith/actors/tenancy"
-	"kith/gateway/auth"
 	"kith/gateway/certs"
 	"kith/gateway/httpapi"
 	"kith/gateway/ratelimit"
@@ -91,8 +90,7 @@ func (g *Gateway) openSessions() error {
 	if g.tracer, err = tracing.New(g.Config.Tracing, "kith-gateway", g.Cluster.Name(), g.Log); err != nil {
 		return err
 	}
-	verifier := auth.NewVerifier(func(name string) *auth.Tenant { return gatewayTokensOf(g.Tenants.Named(name)) }, g.Cluster.Now)
-	g.hub.Serve(gatewayBackend{g.Cluster, g.Tenants, g.tracer.Sample(g.Cluster.Submit)}, monotonicVerifier{auth.NewCache(verifier, auth.DefaultCacheSize), g.Cluster.Now})
+	g.hub.Serve(gatewayBackend{g.Cluster, g.Tenants, g.tracer.Sample(g.Cluster.Submit)}, g.newVerifier())
 	g.metering = metering.New(metering.Deps{
 		Registry: registry, Node: g.Cluster, NodeName: "gateway/" + g.Cluster.Name(), Tenants: g.Tenants, Now: g.Cluster.Now, RateNow: monotonicNow,
 		Log: g.Log, SkipWarnings: true,

@@ -2,8 +2,10 @@ package server
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 
+	"kith/actors/cluster"
 	"kith/actors/entity"
 	"kith/actors/policy"
 	"kith/actors/tenancy"
@@ -11,7 +13,7 @@ import (
 )
 
 // exportedTenant is what a node tells its gateways about a tenant: enough to verify tokens and apply limits.
-// It contains no private key.
+// It contains nothing that can sign a token.
 type exportedTenant struct {
 	Name      string           `json:"name"`
 	Number    entity.Tenant    `json:"number"`
@@ -90,4 +92,23 @@ func (g *Gateway) importTenant(text []byte) (*tenancy.Tenant, error) {
 		return nil, err
 	}
 	return &tenancy.Tenant{Name: e.Name, Number: e.Number, Policy: pol, Stored: e.Stored, Suspended: e.Suspended, Settings: gatewayTenant{text, tokens}}, nil
+}
+
+// gatewayVerifier implements session.Verifier and session.RemoteVerifier.
+type gatewayVerifier struct {
+	monotonicVerifier
+	claims  *auth.Verifier
+	cluster *cluster.Gateway
+}
+
+func (g *Gateway) newVerifier() gatewayVerifier {
+	v := auth.NewVerifier(func(name string) *auth.Tenant { return gatewayTokensOf(g.Tenants.Named(name)) }, g.Cluster.Now)
+	return gatewayVerifier{monotonicVerifier{auth.NewCache(v, auth.DefaultCacheSize), g.Cluster.Now}, v, g.Cluster}
+}
+
+// VerifyRemotely implements session.RemoteVerifier. It reads the claims first, so that the lease ends if the
+// key is replaced while the node checks the signature.
+func (v gatewayVerifier) VerifyRemotely(token string, done func(entity.Caller, auth.Lease, *entity.Error)) {
+	caller, lease, invalid := v.claims.VerifyClaims(token)
+	v.cluster.VerifyToken(token, func(refused *entity.Error) { done(caller, v.convert(lease), cmp.Or(refused, invalid)) })
 }

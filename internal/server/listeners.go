@@ -64,8 +64,8 @@ func (n *Node) openClients() error {
 	n.Verifier = auth.NewVerifier(func(name string) *auth.Tenant { return tokensOf(n.Tenants.Named(name)) }, n.Host.Now)
 	n.Verifier.Latest, n.Verifier.OnPersonalID = n.Host.MaxNow, n.personalIDs
 	// Cache verified tokens, which clients reuse across HTTP requests and WebSocket connections.
-	tokens := auth.NewCache(n.Verifier, auth.DefaultCacheSize)
-	hub.Serve(backend{n.Host, n.tracer.Sample(n.Host.SubmitLocal), n.Files}, monotonicVerifier{tokens, n.Host.Now})
+	n.tokens = auth.NewCache(n.Verifier, auth.DefaultCacheSize)
+	hub.Serve(backend{n.Host, n.tracer.Sample(n.Host.SubmitLocal), n.Files}, monotonicVerifier{n.tokens, n.Host.Now})
 	proxies, err := ratelimit.ParseProxies(n.Config.TrustedProxies)
 	if err != nil {
 		return fmt.Errorf("trusted_proxies: %w", err)
@@ -80,7 +80,7 @@ func (n *Node) openClients() error {
 		page = web.Files()
 	}
 	n.HTTP, err = httpapi.New(limits, httpapi.Deps{
-		Registry: registry, Submitter: backend{n.Host, n.tracer.Sample(n.submitUnlessSuspended), n.Files}, Tokens: tokens, Requests: n.requests, SignOuts: hub.SignOuts,
+		Registry: registry, Submitter: backend{n.Host, n.tracer.Sample(n.submitUnlessSuspended), n.Files}, Tokens: n.tokens, Requests: n.requests, SignOuts: hub.SignOuts,
 		Policy: n.Tenants.Policy, Now: monotonicNow, Metrics: n.Metrics, Log: n.Log, Page: page, Map: n.Config.Map,
 		Connect: n.Config.Calls.LiveKit.Origins(),
 		Tenant:  n.Host.Tenant,

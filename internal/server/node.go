@@ -106,6 +106,7 @@ type Node struct {
 	metering     *metering.Service
 	sponsored    *sponsored.Service
 	Verifier     *auth.Verifier
+	tokens       *auth.Cache // in front of Verifier
 	certs        *certs.Source
 	requests     *ratelimit.Requests // per-user rate limits, shared by HTTP and WebSocket
 

@@ -8,6 +8,8 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/base64"
+	"encoding/json"
+	"fmt"
 	"io"
 	"log/slog"
 	"net/http"
@@ -16,6 +18,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/golang-jwt/jwt/v5"
 	collector "go.opentelemetry.io/proto/otlp/collector/trace/v1"
 	tracepb "go.opentelemetry.io/proto/otlp/trace/v1"
 	"google.golang.org/grpc"
@@ -26,6 +29,8 @@ import (
 	"kith/actors/cluster/clusterpb"
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/gateway/client"
+	"kith/gateway/socket"
 	"kith/internal/cli"
 	"kith/internal/server"
 	"kith/internal/server/servertest"
@@ -96,6 +101,76 @@ func TestGateway_CanCallOnlyAsUser(t *testing.T) {
 			t.Errorf("%s as %+v: %v, want not_for_gateways", test.method, test.caller, got)
 		}
 	}
+}
+
+// The tokens that the server issues use HS256, so their key can sign as well as verify.
+func TestGateway_ChecksTokensWithoutTheirSecret(t *testing.T) {
+	t.Parallel()
+	a := startNode(t, t.TempDir(), "a")
+	key, invitation := a.clientSecret(t, "create acme --profile bench"), a.inviteGateways(t)
+	g := a.startGateway(t, "g", invitation, "max_unauthenticated=1")
+	a.Post(t, "Users.Create", `{"user_id":"bob"}`, bearer(key)...).Want(t, 200, "")
+	token := a.Post(t, "Users.Token", `{"user_id":"bob","device_id":"phone"}`, bearer(key)...).Want(t, 200, "").Field("access_token")
+	bob := dialDevice(t, g.Socket, token, nil)
+	for i := range 8 { // Each would evict bob if he still counted as unauthenticated.
+		g.connect(t, fmt.Sprint("user", i), "phone")
+	}
+	must(t, bob.Call(t.Context(), "Dialogs.List", &pb.ListDialogsRequest{}, &pb.ListDialogsResponse{}))
+
+	signed := token[:strings.LastIndexByte(token, '.')]
+	for _, secret := range a.secretsSentToGateways(t, invitation.Join) {
+		signature, err := jwt.SigningMethodHS256.Sign(signed, secret)
+		must(t, err)
+		forged := signed + "." + base64.RawURLEncoding.EncodeToString(signature)
+		a.wantAccess(t, http.StatusUnauthorized, forged)
+		_, err = client.Dial(t.Context(), client.Config{URL: "tcp://" + g.Socket.Addr(socket.Stream).String(), Token: forged})
+		servertest.WantError(t, "a forged token", err, "signature is not valid")
+	}
+	a.runTenant(t, "suspend acme")
+	servertest.Receive(t, bob.ended)
+}
+
+// secretsSentToGateways subscribes with an invitation's key, and returns the material of all HS256 keys.
+func (s *testServer) secretsSentToGateways(t *testing.T, invitation string) (secrets [][]byte) {
+	feed, err := s.dialAsGateway(t, invitation).Feed(metadata.AppendToOutgoingContext(t.Context(), "kith-from", "7"))
+	must(t, err)
+	must(t, feed.Send(&clusterpb.Batch{Messages: []*clusterpb.Message{{Kind: &clusterpb.Message_Subscribe{Subscribe: &clusterpb.Subscribe{Id: 1}}}}}))
+	for secrets == nil {
+		batch, err := feed.Recv()
+		must(t, err)
+		for _, m := range batch.Messages {
+			for _, text := range m.GetTenants().GetChanged() {
+				var tenant struct {
+					Keys []struct {
+						Algorithm string
+						Material  []byte
+					}
+				}
+				must(t, json.Unmarshal(text, &tenant))
+				for _, k := range tenant.Keys {
+					if k.Algorithm == "HS256" {
+						secrets = append(secrets, k.Material)
+					}
+				}
+			}
+		}
+	}
+	return secrets
+}
+
+func TestGateway_StatusWarnsIfInvitationLacksNodes(t *testing.T) {
+	t.Parallel()
+	a := startNode(t, t.TempDir(), "a")
+	g := a.startGateway(t, "g", a.inviteGateways(t))
+	warns := func() bool {
+		return strings.Contains(strings.Join(a.Host.Status().Warnings, ""), "lacks the addresses")
+	}
+	servertest.Eventually(t, "the gateway is listed", func() bool { return g.feed(a) != "" })
+	if warns() {
+		t.Error("the invitation has the only node's address, but the status warns")
+	}
+	a.addTwoNodes(t)
+	servertest.Eventually(t, "the status warns", warns)
 }
 
 func TestGateway_RevokedInvitationDisconnectsIt(t *testing.T) {

@@ -1401,13 +1401,14 @@ func (x *Commit) GetOutcomes() []*pb.PeerOutcome {
 type Read struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Id     uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
-	Viewer *Viewer                `protobuf:"bytes,2,opt,name=viewer,proto3" json:"viewer,omitempty"` // Absent for a query, which names its caller.
+	Viewer *Viewer                `protobuf:"bytes,2,opt,name=viewer,proto3" json:"viewer,omitempty"` // Absent for a query or a token.
 	// Types that are valid to be assigned to Kind:
 	//
 	//	*Read_Query
 	//	*Read_Positions
 	//	*Read_InitialPositions
 	//	*Read_Events
+	//	*Read_Token
 	Kind          isRead_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1500,6 +1501,15 @@ func (x *Read) GetEvents() *ReadEvents {
 	return nil
 }
 
+func (x *Read) GetToken() []byte {
+	if x != nil {
+		if x, ok := x.Kind.(*Read_Token); ok {
+			return x.Token
+		}
+	}
+	return nil
+}
+
 type isRead_Kind interface {
 	isRead_Kind()
 }
@@ -1520,6 +1530,10 @@ type Read_Events struct {
 	Events *ReadEvents `protobuf:"bytes,6,opt,name=events,proto3,oneof"`
 }
 
+type Read_Token struct {
+	Token []byte `protobuf:"bytes,7,opt,name=token,proto3,oneof"` // A JWT to verify. The result has only an error, if any.
+}
+
 func (*Read_Query) isRead_Kind() {}
 
 func (*Read_Positions) isRead_Kind() {}
@@ -1527,6 +1541,8 @@ func (*Read_Positions) isRead_Kind() {}
 func (*Read_InitialPositions) isRead_Kind() {}
 
 func (*Read_Events) isRead_Kind() {}
+
+func (*Read_Token) isRead_Kind() {}
 
 type Viewer struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2134,14 +2150,15 @@ const file_actors_cluster_clusterpb_cluster_proto_rawDesc = "" +
 	"\x06Commit\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x1a\n" +
 	"\brevision\x18\x02 \x01(\x04R\brevision\x120\n" +
-	"\boutcomes\x18\x03 \x03(\v2\x14.kith.v1.PeerOutcomeR\boutcomes\"\xa8\x02\n" +
+	"\boutcomes\x18\x03 \x03(\v2\x14.kith.v1.PeerOutcomeR\boutcomes\"\xc0\x02\n" +
 	"\x04Read\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12,\n" +
 	"\x06viewer\x18\x02 \x01(\v2\x14.kith.cluster.ViewerR\x06viewer\x12\x16\n" +
 	"\x05query\x18\x03 \x01(\fH\x00R\x05query\x12;\n" +
 	"\tpositions\x18\x04 \x01(\v2\x1b.kith.cluster.ReadPositionsH\x00R\tpositions\x12Q\n" +
 	"\x11initial_positions\x18\x05 \x01(\v2\".kith.cluster.ReadInitialPositionsH\x00R\x10initialPositions\x122\n" +
-	"\x06events\x18\x06 \x01(\v2\x18.kith.cluster.ReadEventsH\x00R\x06eventsB\x06\n" +
+	"\x06events\x18\x06 \x01(\v2\x18.kith.cluster.ReadEventsH\x00R\x06events\x12\x16\n" +
+	"\x05token\x18\a \x01(\fH\x00R\x05tokenB\x06\n" +
 	"\x04kind\"L\n" +
 	"\x06Viewer\x12\x16\n" +
 	"\x06tenant\x18\x01 \x01(\rR\x06tenant\x12\x12\n" +
@@ -2335,6 +2352,7 @@ func file_actors_cluster_clusterpb_cluster_proto_init() {
 		(*Read_Positions)(nil),
 		(*Read_InitialPositions)(nil),
 		(*Read_Events)(nil),
+		(*Read_Token)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

@@ -45,7 +45,8 @@ type ClusterClient interface {
 	Commands(ctx context.Context, opts ...grpc.CallOption) (Cluster_CommandsClient, error)
 	// Feed is a gateway's connection to a node. Only gateways can call it.
 	Feed(ctx context.Context, opts ...grpc.CallOption) (Cluster_FeedClient, error)
-	// Tunnel carries one HTTP/1.1 connection to the node's API. Only gateways can call it.
+	// Tunnel carries an HTTP/1.1 connection to the node's API for one client, whose IP address is in the
+	// metadata "kith-client". Only gateways can call it.
 	Tunnel(ctx context.Context, opts ...grpc.CallOption) (Cluster_TunnelClient, error)
 	// PutObject stores a copy of an uploaded file.
 	PutObject(ctx context.Context, opts ...grpc.CallOption) (Cluster_PutObjectClient, error)
@@ -384,7 +385,8 @@ type ClusterServer interface {
 	Commands(Cluster_CommandsServer) error
 	// Feed is a gateway's connection to a node. Only gateways can call it.
 	Feed(Cluster_FeedServer) error
-	// Tunnel carries one HTTP/1.1 connection to the node's API. Only gateways can call it.
+	// Tunnel carries an HTTP/1.1 connection to the node's API for one client, whose IP address is in the
+	// metadata "kith-client". Only gateways can call it.
 	Tunnel(Cluster_TunnelServer) error
 	// PutObject stores a copy of an uploaded file.
 	PutObject(Cluster_PutObjectServer) error
