@@ -48,6 +48,7 @@ func (r *Report) usageFigures(all *result.Figures) {
 	if r.CPUPerMessage != nil && r.kernelPerMessage > 0 {
 		all.Row(cpu, result.Cost("kernel_cpu_per_message", "kernel", r.kernelPerMessage, result.Microseconds))
 	}
+	all.Row(cpu, result.Cost("busiest_cpu_per_message", "busiest process", result.Known(r.BusiestCPUPerMessage), result.Microseconds))
 	all.Row(cpu, result.Cost("cpu_per_delivery", "per delivery", result.Known(r.CPUPerDelivery), result.Microseconds),
 		result.Cost("cpu_per_login", "per login", result.Known(r.CPUPerLogin), result.Microseconds).AsHeadline("server CPU per login"))
 	all.Row("fsyncs", result.Fact("fsyncs", "", result.Known(r.Fsyncs), result.Things))

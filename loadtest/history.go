@@ -21,11 +21,11 @@ const (
 	readTimeout = time.Minute
 )
 
-// readBack verifies the history of a sample of conversations on every reachable node.
+// readBack verifies the history of a sample of conversations on every reachable node and gateway.
 func (l *load) readBack(ctx context.Context) error {
 	step := max(1, len(l.all)/ReadConversations)
 	shown := l.plan.Progress.Stage("verifying history", len(l.all)/step)
-	nodes := l.server.reachable(ctx)
+	nodes := append(l.server.reachable(ctx), l.server.Backends...)
 	for i := 0; i < len(l.all); i += step {
 		for _, node := range nodes {
 			if err := l.read(ctx, node, l.all[i]); err != nil {

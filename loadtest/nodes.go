@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"path/filepath"
 	"slices"
 	"time"
 
@@ -19,12 +20,20 @@ const (
 	MaxNodes = 5
 	// MaxFleet is the largest cluster for the sockets workload. It equals the maximum cluster size.
 	MaxFleet = 16
+	// MaxGateways limits spawned gateways. It is enough for a million sockets at 20,000 open files each.
+	MaxGateways = 64
 	// growTimeout limits the wait for all nodes to become ready.
 	growTimeout = 3 * time.Minute
 )
 
-// nodes returns all nodes of the server's cluster, or the single server.
+// anyPort is a loopback address with a port that the kernel chooses.
+const anyPort = "127.0.0.1:0"
+
+// nodes returns the servers that users connect to: the gateways, the cluster's nodes or the single server.
 func (s *Server) nodes() []*Server { return append([]*Server{s}, s.Others...) }
+
+// processes returns all nodes and gateways.
+func (s *Server) processes() []*Server { return append(s.nodes(), s.Backends...) }
 
 // reachable returns the nodes that accept connections. If none does, it returns the first node so that the
 // caller reports its error.
@@ -44,24 +53,28 @@ func (s *Server) reachable(ctx context.Context) []*Server {
 	return all
 }
 
-// usageOfAll sums the usage of all nodes. In a cluster, it returns zero if any node's usage is
-// unavailable.
-func (s *Server) usageOfAll(ctx context.Context) (sum Usage, err error) {
-	for _, n := range s.nodes() {
+// usageOfAll returns the total usage of all processes, and the CPU time of each. In a cluster, it returns
+// zero if any process's usage is unavailable.
+func (s *Server) usageOfAll(ctx context.Context) (sum Usage, cpu []time.Duration, err error) {
+	for _, n := range s.processes() {
 		u, err := n.Usage(ctx)
 		if err != nil && s.Others == nil {
-			return sum, err
+			return sum, nil, err
 		}
 		if err != nil || u.RSS == 0 {
-			return Usage{}, nil
+			return Usage{}, nil, nil
 		}
 		sum = Usage{sum.CPU + u.CPU, sum.System + u.System, sum.RSS + u.RSS, sum.Fsyncs + u.Fsyncs}
+		cpu = append(cpu, u.CPU)
 	}
-	return sum, nil
+	return sum, cpu, nil
 }
 
 // profileAll profiles all nodes concurrently, and writes the profiles to file, file.2, file.3 and so on.
 func (s *Server) profileAll(ctx context.Context, file string, d time.Duration) error {
+	if s.Backends != nil {
+		s = s.Backends[0]
+	}
 	results := make(chan error, len(s.Others))
 	for i, n := range s.Others {
 		go func() { results <- n.Profile(ctx, fmt.Sprint(file, ".", i+2), d) }()
@@ -93,7 +106,6 @@ func IsClusterHealthy(s cluster.Status, nodes int) bool {
 // Grow turns the server into the leader of a cluster of the given size. It calls spawn with the join
 // settings of each new node, and waits until the cluster is healthy.
 func (c *Child) Grow(ctx context.Context, nodes int, spawn func(settings ...string) (*Child, error)) error {
-	const anyPort = "127.0.0.1:0"
 	ctx, cancel := context.WithTimeout(ctx, growTimeout)
 	defer cancel()
 	for n := 2; n <= nodes; n++ {
@@ -113,4 +125,40 @@ func (c *Child) Grow(ctx context.Context, nodes int, spawn func(settings ...stri
 		}
 	}
 	return nil
+}
+
+// AddGateways starts gateways for the server's cluster. It returns the first one, with the rest in Others.
+// If shared is true, they all listen on one address. Stop also stops the gateways.
+func (c *Child) AddGateways(ctx context.Context, gateways int, shared bool) (*Server, error) {
+	ctx, cancel := context.WithTimeout(ctx, growTimeout)
+	defer cancel()
+	var i httpapi.Invitation
+	if err := c.Cluster(ctx, httpapi.ClusterRequest{Do: httpapi.ClusterInviteGateway, Listen: anyPort}, &i); err != nil {
+		return nil, fmt.Errorf("invite gateways: %w", err)
+	}
+	var all []*Server
+	for n := 1; n <= gateways; n++ {
+		g := &Child{options: c.options, gateway: true}
+		g.settings = append(slices.Clone(c.settings), fmt.Sprint("cluster.name=gateway-", n), "cluster.join="+i.Join)
+		if shared && n > 1 {
+			g.settings = append(g.settings, SharedAddress(all[0].Address, c.raw)...)
+		}
+		g.TLS, g.Token, g.TokensOf = c.TLS, c.Token, c.TokensOf
+		if err := g.create(ctx, filepath.Dir(c.dir)); err != nil {
+			return nil, err
+		}
+		c.grown, all = append(c.grown, g), append(all, &g.Server)
+	}
+	if all[0].Backends = c.nodes(); gateways > 1 {
+		all[0].Others = all[1:]
+	}
+	return all[0], nil
+}
+
+// SharedAddress returns the settings that make a process listen on the client address of another one.
+func SharedAddress(address string, raw bool) []string {
+	if raw {
+		return []string{"listen.shared=true", "listen.tcp=" + address}
+	}
+	return []string{"listen.shared=true", "listen.ws=" + address}
 }

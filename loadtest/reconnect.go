@@ -52,12 +52,12 @@ func (cp *connPool) startReconnector(s *Server, people int) {
 }
 
 func (r *reconnector) dial(ctx context.Context, s *Server) {
-	for {
+	for nodes := s.nodes(); ; {
 		select {
 		case <-ctx.Done():
 			return
 		case l := <-r.waiting:
-			if err := r.pool.enroll(ctx, s, l); err != nil {
+			if err := r.pool.enroll(ctx, nodes[rand.N(len(nodes))], l); err != nil {
 				r.pool.fail(fmt.Errorf("reconnect %s: %w", l.user.Name, err))
 			}
 		}

@@ -76,7 +76,7 @@ func (r *Recorder) Watch(ctx context.Context, s *Server, load string) {
 		return
 	}
 	var local []int
-	for _, n := range s.nodes() {
+	for _, n := range s.processes() {
 		if n.PID == 0 && n.Internal != "" {
 			values, _ := n.metrics(ctx, 0, metricStart) // The load itself reports an unreachable server.
 			local = append(local, machine.StartedAt(values[metricStart]))
@@ -93,7 +93,7 @@ func (r *Recorder) copyNodes() {
 	if r.nodes = nil; r.server == nil {
 		return
 	}
-	for i, n := range r.server.nodes() {
+	for i, n := range r.server.processes() {
 		if r.nodes = append(r.nodes, *n); n.PID == 0 && i < len(r.local) {
 			r.nodes[i].PID = r.local[i]
 		}

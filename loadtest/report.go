@@ -30,12 +30,13 @@ type Report struct {
 	E2EP50Ms *float64 `json:"e2e_p50_ms"`
 	E2EP99Ms *float64 `json:"e2e_p99_ms"`
 
-	CPUPerMessage      *float64 `json:"server_cpu_us_per_message"`
-	CPUPerDelivery     *float64 `json:"server_cpu_us_per_delivery"`
-	CPUPerLogin        *float64 `json:"server_cpu_us_per_login"` // includes the idle period after login
-	RSS                *uint64  `json:"server_rss_bytes"`
-	BytesPerConnection *float64 `json:"bytes_per_connection"`
-	Fsyncs             *uint64  `json:"fsyncs"`
+	CPUPerMessage        *float64 `json:"server_cpu_us_per_message"`
+	BusiestCPUPerMessage *float64 `json:"busiest_cpu_us_per_message,omitempty"` // of one process; cluster only
+	CPUPerDelivery       *float64 `json:"server_cpu_us_per_delivery"`
+	CPUPerLogin          *float64 `json:"server_cpu_us_per_login"` // includes the idle period after login
+	RSS                  *uint64  `json:"server_rss_bytes"`
+	BytesPerConnection   *float64 `json:"bytes_per_connection"`
+	Fsyncs               *uint64  `json:"fsyncs"`
 
 	Schedule *ScheduleReport `json:"schedule,omitempty"` // open loop only
 
@@ -126,6 +127,13 @@ func newReport(p Plan, before, after snapshot) *Report {
 	perMessage, perDelivery := Micros(used)/messages, Micros(used)/deliveries
 	r.CPUPerMessage, r.CPUPerDelivery = &perMessage, &perDelivery
 	r.kernelPerMessage = Micros(after.usage.System-before.usage.System) / messages
+	if len(after.cpu) > 1 {
+		var busiest time.Duration
+		for i := range after.cpu {
+			busiest = max(busiest, after.cpu[i]-before.cpu[i])
+		}
+		r.BusiestCPUPerMessage = new(Micros(busiest) / messages)
+	}
 	if after.usage.Fsyncs > 0 {
 		fsyncs := after.usage.Fsyncs - before.usage.Fsyncs
 		r.Fsyncs = &fsyncs
@@ -163,7 +171,7 @@ func (r *Report) Count(c oracle.Counts) {
 // restarted and reset its counters, so the CPU and fsync metrics are discarded.
 func (r *Report) addFailovers(nodes int, m FailoverCounts) {
 	if r.Parameters.Nodes, r.Moves = nodes, &m; m.Ended > 0 {
-		r.CPUPerMessage, r.CPUPerDelivery, r.Fsyncs = nil, nil, nil
+		r.CPUPerMessage, r.BusiestCPUPerMessage, r.CPUPerDelivery, r.Fsyncs = nil, nil, nil, nil
 		r.Warnings = append(r.Warnings, "A node crashed or dropped connections. Its users failed over to other nodes, and CPU per message is unavailable.")
 	}
 }

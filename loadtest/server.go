@@ -41,8 +41,11 @@ type Server struct {
 	TokensOf func(tenant string) (func(user string) (string, error), error)
 	// Restart restarts a spawned server with the same store. It is nil for external servers.
 	Restart func(context.Context) error
-	// Others lists the remaining nodes of the server's cluster.
+	// Others lists the remaining nodes of the server's cluster or, if the server is a gateway, the remaining
+	// gateways.
 	Others []*Server
+	// Backends lists the cluster's nodes if the server is a gateway. Simulated users do not connect to them.
+	Backends []*Server
 	// Peer is set for third-party servers, for which Address is the only other required field.
 	Peer Peer
 	// HelloAfter is the delay between connecting and sending the handshake. Only some third-party servers
@@ -92,6 +95,9 @@ const (
 // Profile writes a CPU profile of duration d (at most 25 seconds) to file. If d is 0, it writes a heap
 // profile.
 func (s *Server) Profile(ctx context.Context, file string, d time.Duration) error {
+	if s.Backends != nil { // A gateway has no operator socket, so it serves no profiles.
+		return s.Backends[0].Profile(ctx, file, d)
+	}
 	if s.Internal == "" {
 		return errors.New("profiling requires the address of the server's internal listener (--internal)")
 	}
@@ -237,6 +243,9 @@ func process(pid int) (u Usage, err error) {
 
 // version returns the version that the server reports.
 func (s *Server) version(ctx context.Context) (v httpapi.Build, err error) {
+	if s.Backends != nil {
+		return s.Backends[0].version(ctx)
+	}
 	if s.Internal == "" {
 		return v, nil
 	}

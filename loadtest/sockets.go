@@ -1,11 +1,15 @@
 package loadtest
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math"
+	"slices"
 	"time"
 
+	"kith/actors/cluster"
+	"kith/gateway/httpapi"
 	"kith/loadtest/exit"
 	"kith/loadtest/machine"
 	"kith/loadtest/oracle"
@@ -20,6 +24,8 @@ const (
 	minSocketsToProject = 5000
 	// connectedAtOnce is the number of users that a worker connects per command.
 	connectedAtOnce = 1000
+	// probeInFlight limits a sampled user's unacknowledged messages. It is the default of the other workloads.
+	probeInFlight = 8
 	// metricSessions counts the sessions of a node.
 	metricSessions = "kith_gateway_sessions"
 )
@@ -32,7 +38,7 @@ type socketSnapshot struct {
 
 // Hold runs the Idle workload across several processes, against one server or several nodes that share its
 // address. It also measures kernel memory and, for Plan.Duration, idle CPU. Finally, a sample of users
-// exchanges messages to verify that the sockets still work.
+// exchanges messages to verify that the sockets still work: one each, or at Plan.Rate if it is set.
 func (all Processes) Hold(ctx context.Context, s *Server, p Plan) (*Report, error) {
 	if p.Connections < firstPart*len(all) {
 		return nil, exit.Errorf(exit.Usage, "%d connections are too few for %d processes", p.Connections, len(all))
@@ -40,7 +46,10 @@ func (all Processes) Hold(ctx context.Context, s *Server, p Plan) (*Report, erro
 	if err := all.fit(p.Connections); err != nil {
 		return nil, err
 	}
-	p.Size, p.InFlight = oracle.MinTextBytes, 1
+	if p.Rate > 0 && p.Rate < len(all) {
+		return nil, exit.Errorf(exit.Usage, "--rate must be at least 1 for each of the %d processes", len(all))
+	}
+	p.Size, p.InFlight = oracle.MinTextBytes, probeInFlight
 	defer p.Progress.Clear()
 	if s.Restart != nil && s.Others == nil {
 		if err := all.registerUsers(ctx, s, p); err != nil {
@@ -56,17 +65,34 @@ func (all Processes) Hold(ctx context.Context, s *Server, p Plan) (*Report, erro
 	if err != nil {
 		return nil, err
 	}
-	if err := c.broadcast(ctx, command{Probe: true}); err != nil {
+	if r, err = c.exchange(ctx, r); err != nil {
 		return nil, err
 	}
-	if err := c.collectVerdict(ctx, r); err != nil {
+	if err := cmp.Or(c.collectVerdict(ctx, r), r.Schedule.err()); err != nil {
 		return r, err
 	}
-	r.Checked = append(r.Checked, fmt.Sprintf("No connection was dropped. At the end, %d connections, sampled from oldest to newest, each sent and received a message.", r.Delivered))
+	r.Checked = append(r.Checked, fmt.Sprintf("No connection was dropped. At the end, connections sampled from oldest to newest exchanged %d messages.", r.Delivered))
 	if p.Profile != "" {
 		err = s.Profile(ctx, p.Profile, 0)
 	}
 	return r, err
+}
+
+// exchange makes the sampled users send messages, and returns the report of the idle phase with the
+// results added.
+func (l *leader) exchange(ctx context.Context, idle *Report) (*Report, error) {
+	if l.plan.Rate == 0 {
+		idle.More.Row("load processes", result.Count("processes", "", l.Size()))
+		return idle, l.broadcast(ctx, command{Probe: true})
+	}
+	l.plan.Connections = 0 // Otherwise, newReport omits the metrics of messages.
+	r, err := l.drive(ctx)
+	if err != nil {
+		return nil, err
+	}
+	r.Parameters, r.BytesPerConnection, r.CPUPerLogin = idle.Parameters, idle.BytesPerConnection, idle.CPUPerLogin
+	r.More, r.Warnings = append(idle.More, r.More...), append(idle.Warnings, r.Warnings...)
+	return r, nil
 }
 
 // registerUsers connects all users once, disconnects them and restarts the server.
@@ -125,7 +151,6 @@ func (l *leader) hold(ctx context.Context) (*Report, error) {
 	if err := l.countSessions(ctx, r); err != nil {
 		return nil, err
 	}
-	r.More.Row("load processes", result.Count("processes", "", l.Size()))
 	kernel := math.NaN()
 	if l.server.PID != 0 {
 		kernel = machine.SocketBytes()
@@ -153,27 +178,47 @@ func (l *leader) stay(ctx context.Context, what string, d time.Duration) (snapsh
 	return l.snapshotAt(ctx, what, time.Time{})
 }
 
-// countSessions adds the session counts that the nodes report.
+// countSessions adds the session counts that the nodes or gateways report.
 func (l *leader) countSessions(ctx context.Context, r *Report) error {
 	r.More.Row("sockets", result.Gain("sockets", "signed in", float64(l.plan.Connections), result.Things).AsHeadline("sockets"))
-	if l.server.Internal == "" {
-		return nil
+	counts, err := l.server.sessions(ctx)
+	if err != nil || counts == nil {
+		return exit.With(exit.Server, err)
 	}
-	sum, fewest, most := 0.0, math.Inf(1), 0.0
-	for _, node := range l.server.nodes() {
-		values, err := node.metrics(ctx, 0, metricSessions)
-		if err != nil {
-			return exit.With(exit.Server, err)
-		}
-		n := values[metricSessions]
-		sum, fewest, most = sum+n, min(fewest, n), max(most, n)
+	sum := 0.0
+	for _, n := range counts {
+		sum += n
 	}
 	r.More.Row("sockets", result.Fact("sessions", "reported by server", sum, result.Things))
 	if l.server.Others != nil {
 		r.Parameters.Nodes = len(l.server.nodes())
-		r.More.Row("sockets per node", result.Fact("fewest_sessions", "min", fewest, result.Things), result.Fact("most_sessions", "max", most, result.Things))
+		r.More.Row("sockets per process", result.Fact("fewest_sessions", "min", slices.Min(counts), result.Things), result.Fact("most_sessions", "max", slices.Max(counts), result.Things))
 	}
 	return nil
+}
+
+// sessions returns the number of sessions of each gateway or, without gateways, of each node. It returns
+// nil if the server has no internal listener.
+func (s *Server) sessions(ctx context.Context) (counts []float64, err error) {
+	if s.Backends != nil {
+		var status cluster.Status
+		err = s.Backends[0].Cluster(ctx, httpapi.ClusterRequest{}, &status)
+		for _, g := range status.Gateways {
+			counts = append(counts, float64(g.Connections))
+		}
+		return counts, err
+	}
+	if s.Internal == "" {
+		return nil, nil
+	}
+	for _, node := range s.nodes() {
+		n, err := node.Metric(ctx, metricSessions)
+		if err != nil {
+			return nil, err
+		}
+		counts = append(counts, n)
+	}
+	return counts, nil
 }
 
 // addSocketCosts adds the cost per socket and extrapolates it to a million sockets on the same number of

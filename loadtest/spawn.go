@@ -33,11 +33,20 @@ const (
 // A Child is a server process spawned by this package. The caller must call Stop.
 type Child struct {
 	Server
+	options
+	gateway  bool
 	process  *exec.Cmd
 	input    io.Closer
 	dir      string // contains its store; Stop deletes it
 	settings []string
-	grown    []*Child // the other nodes of its cluster
+	grown    []*Child // the other nodes of its cluster, and its gateways
+}
+
+// options holds the arguments of Spawn that a server's gateways inherit.
+type options struct {
+	program     string
+	connections int
+	raw         bool
 }
 
 // start runs program and decodes its JSON readiness message into ready.
@@ -71,22 +80,29 @@ func start(ctx context.Context, ready any, program string, args ...string) (c *C
 // connections is the server's connection limit. raw selects raw TCP instead of WebSocket, and secure
 // enables TLS. Each setting has the form KEY=VALUE.
 func Spawn(ctx context.Context, program, dir string, connections int, raw, secure bool, settings ...string) (c *Child, err error) {
-	dir, err = os.MkdirTemp(dir, "kith-load-")
-	if err != nil {
-		return nil, fmt.Errorf("create the server's data directory: %w", err)
-	}
-	c = &Child{dir: dir, settings: settings}
+	c = &Child{options: options{program, connections, raw}, settings: settings}
 	c.TLS = secure
 	c.Restart = func(ctx context.Context) error {
 		if err := c.end(); err != nil {
 			return err
 		}
-		return c.serve(ctx, program, connections, raw)
+		return c.serve(ctx)
 	}
-	if err := c.serve(ctx, program, connections, raw); err != nil {
-		return nil, errors.Join(fmt.Errorf("start a server: %w", err), os.RemoveAll(dir))
+	if err := c.create(ctx, dir); err != nil {
+		return nil, err
 	}
 	return c, nil
+}
+
+// create starts the process with a new directory under parent.
+func (c *Child) create(ctx context.Context, parent string) (err error) {
+	if c.dir, err = os.MkdirTemp(parent, "kith-load-"); err != nil {
+		return fmt.Errorf("create the server's data directory: %w", err)
+	}
+	if err := c.serve(ctx); err != nil {
+		return errors.Join(fmt.Errorf("start a server: %w", err), os.RemoveAll(c.dir))
+	}
+	return nil
 }
 
 // SpawnedSettings returns the settings that Spawn always applies, apart from addresses and connection
@@ -96,13 +112,16 @@ func SpawnedSettings() []string {
 }
 
 // serve starts the server process and records its addresses.
-func (c *Child) serve(ctx context.Context, program string, connections int, raw bool) error {
+func (c *Child) serve(ctx context.Context) error {
 	data := filepath.Join(c.dir, "data")
 	var ready struct{ WebSocket, HTTP, TCP, Internal string }
 	args := []string{"serve", "--json", "--data-dir", data, "--log-level", "error",
 		"--listen-http", "127.0.0.1:0", "--listen-internal", "127.0.0.1:0", "--set", "listen.ws=127.0.0.1:0",
-		"--set", fmt.Sprint("max_connections=", connections), "--set", fmt.Sprint("max_unauthenticated=", connections)}
-	if raw {
+		"--set", fmt.Sprint("max_connections=", c.connections), "--set", fmt.Sprint("max_unauthenticated=", c.connections)}
+	if c.gateway {
+		args[0] = "gateway"
+	}
+	if c.raw {
 		args = append(args, "--set", "listen.tcp=127.0.0.1:0")
 	}
 	for _, setting := range append(SpawnedSettings(), c.settings...) {
@@ -115,14 +134,16 @@ func (c *Child) serve(ctx context.Context, program string, connections int, raw 
 		}
 		args = append(args, files...)
 	}
-	started, err := start(ctx, &ready, program, args...)
+	started, err := start(ctx, &ready, c.program, args...)
 	if err != nil {
 		return err
 	}
 	c.process, c.input, c.PID = started.process, started.input, started.PID
-	c.URL, c.HTTP, c.Internal = ready.WebSocket, ready.HTTP, ready.Internal
+	if c.URL, c.HTTP = ready.WebSocket, ready.HTTP; !c.gateway { // Server.request needs an operator socket.
+		c.Internal = ready.Internal
+	}
 	at := ready.WebSocket
-	if raw {
+	if c.raw {
 		at = ready.TCP
 	}
 	if err := c.reach(at, data); err != nil {
@@ -147,13 +168,15 @@ func (c *Child) certify() (args []string, err error) {
 	return args, nil
 }
 
-// reach sets Address from the URL where, and Token from the key in the data directory.
+// reach sets Address from the URL where, and a node's Token from the key in its data directory.
 func (c *Child) reach(where, data string) error {
 	at, err := url.Parse(where)
 	if err != nil {
 		return fmt.Errorf("parse the server's URL: %w", err)
 	}
-	c.Address = at.Host
+	if c.Address = at.Host; c.gateway {
+		return nil
+	}
 	c.TokensOf = func(tenant string) (func(string) (string, error), error) { return tokensOf(tenant, data, c.settings) }
 	c.Token, err = c.TokensOf(Tenant)
 	return err

@@ -71,7 +71,7 @@ func (LoadCmd) Help() string {
 type loadFlags struct {
 	Spawn    bool     `help:"Start a temporary server for the test, with fsync enabled."`
 	Dir      string   `placeholder:"DIR" help:"Directory for the spawned server's store, on the disk you want to measure. Default: the system temporary directory."`
-	Addr     string   `placeholder:"HOST:PORT" help:"Address of a running server. The direct and group tests accept a comma-separated list of nodes. Default: from the configuration."`
+	Addr     string   `placeholder:"HOST:PORT" help:"Address of a running server. The direct, group and day tests accept a comma-separated list of nodes. Default: from the configuration."`
 	Internal string   `placeholder:"HOST:PORT" help:"Internal address of the server or of each node, used to read CPU, memory and fsync metrics. Default without --addr: from the configuration."`
 	File     string   `name:"config" short:"c" placeholder:"FILE" help:"Configuration file of the running server. Its keys must be on this machine so that the test can issue tokens."`
 	DataDir  string   `name:"data-dir" placeholder:"DIR" help:"Data directory of the running server (data_dir; default: data)."`
@@ -84,22 +84,37 @@ type loadFlags struct {
 	reportFlags
 
 	together   bool // the load is split across several processes
-	oneAddress bool // all nodes share the first node's address
+	oneAddress bool // all gateways, or else all nodes, share one client address
 	nodes      int  // number of nodes to spawn; zero if the test does not support clusters
+	gateways   int  // number of gateways to spawn
 }
 
 // nodeFlags are shared by the load tests that support clusters.
 type nodeFlags struct {
 	Nodes int `default:"1" help:"Number of cluster nodes to start with --spawn. Users are distributed across them."`
+	gatewayFlag
 }
 
-// allow validates --nodes and enables cluster support in c.
+type gatewayFlag struct {
+	Gateways int `placeholder:"N" help:"Number of gateways to start with --spawn. Users then connect only to the gateways."`
+}
+
+// allowGateways validates --gateways and applies it to c.
+func (f gatewayFlag) allowGateways(c *loadFlags) error {
+	if f.Gateways < 0 || f.Gateways > loadtest.MaxGateways || f.Gateways > 0 && !c.Spawn {
+		return usage(fmt.Sprintf("--gateways must be from 0 to %d and requires --spawn", loadtest.MaxGateways))
+	}
+	c.gateways = f.Gateways
+	return nil
+}
+
+// allow validates --nodes and --gateways, and enables cluster support in c.
 func (f nodeFlags) allow(c *loadFlags) error {
 	if f.Nodes < 1 || f.Nodes > loadtest.MaxNodes || f.Nodes > 1 && !c.Spawn {
 		return usage(fmt.Sprintf("--nodes must be from 1 to %d and requires --spawn; use --addr for running nodes", loadtest.MaxNodes))
 	}
 	c.nodes = f.Nodes
-	return nil
+	return f.allowGateways(c)
 }
 
 // messageFlags are shared by the load tests that send messages.
@@ -154,6 +169,7 @@ func (LoadDirectCmd) Help() string {
   kith load direct --spawn --inflight 1 --raw --echo
   kith load direct --spawn --encrypted
   kith load direct --spawn --nodes 3
+  kith load direct --spawn --nodes 3 --gateways 2
   kith load direct --addr 10.0.0.1:8000,10.0.0.2:8000,10.0.0.3:8000
 
 If a cluster node fails, its users reconnect to another node, recover missed events and retry unacknowledged
@@ -211,7 +227,8 @@ type LoadGroupCmd struct {
 func (LoadGroupCmd) Help() string {
 	return `Examples:
 
-  kith load group --spawn --members 1000 --senders 10`
+  kith load group --spawn --members 1000 --senders 10
+  kith load group --spawn --nodes 3 --gateways 2`
 }
 
 // Run implements `kith load group`.
@@ -512,18 +529,32 @@ func (c *loadFlags) measure(plan loadtest.Plan, connections int, run loadRun, se
 			return nil, exit.With(exit.Server, err)
 		}
 		defer func() { err = errors.Join(err, exit.With(exit.Server, child.Stop())) }()
-		if c.oneAddress {
-			settings = append(settings, map[bool]string{false: "listen.ws=", true: "listen.tcp="}[c.Raw]+child.Address)
+		if c.oneAddress && c.gateways == 0 {
+			settings = append(settings, loadtest.SharedAddress(child.Address, c.Raw)...)
 		}
-		if c.nodes > 1 {
-			if err := child.Grow(ctx, c.nodes, spawn); err != nil {
-				return nil, exit.With(exit.Server, err)
-			}
+		server, err := c.grow(ctx, child, spawn)
+		if err != nil {
+			return nil, exit.With(exit.Server, err)
 		}
-		p.Watch(ctx, &child.Server)
-		report, err = run(ctx, &child.Server, p)
-		return report, child.Diagnose(ctx, err)
+		p.Watch(ctx, server)
+		if report, err = run(ctx, server, p); report != nil && (c.nodes > 1 || c.gateways > 0) {
+			report.Parameters.Nodes, report.Parameters.Gateways = c.nodes, c.gateways
+		}
+		return report, server.Diagnose(ctx, err)
 	})
+}
+
+// grow adds the remaining nodes and the gateways to child, and returns the server that users connect to.
+func (c *loadFlags) grow(ctx context.Context, child *loadtest.Child, spawn func(...string) (*loadtest.Child, error)) (*loadtest.Server, error) {
+	if c.nodes > 1 {
+		if err := child.Grow(ctx, c.nodes, spawn); err != nil {
+			return nil, err
+		}
+	}
+	if c.gateways == 0 {
+		return &child.Server, nil
+	}
+	return child.AddGateways(ctx, c.gateways, c.oneAddress)
 }
 
 // runningNodes returns the first server in --addr, with any remaining nodes in its Others field.
@@ -531,7 +562,7 @@ func (c *loadFlags) runningNodes() (*loadtest.Server, error) {
 	addrs, internals := strings.Split(c.Addr, ","), strings.Split(c.Internal, ",")
 	switch {
 	case len(addrs) > 1 && c.nodes == 0:
-		return nil, usage("only the direct and group tests accept multiple addresses")
+		return nil, usage("only the direct, group and day tests accept multiple addresses")
 	case len(addrs) > 1 && slices.Contains(addrs, ""), c.Internal != "" && len(internals) != len(addrs):
 		return nil, usage("--addr needs one address per node, and --internal, if set, needs the same number")
 	case len(slices.Compact(slices.Sorted(slices.Values(internals)))) < len(internals):

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -123,6 +124,7 @@ func (c *LoadChurnCmd) Run() error {
 // LoadDayCmd measures a mixed workload that models everyday use.
 type LoadDayCmd struct {
 	churnFlags
+	nodeFlags
 	Members int     `default:"200" help:"Number of members in the largest groups."`
 	Reads   float64 `default:"1.5" help:"Read receipts per message sent."`
 	Typing  float64 `default:"1" help:"Typing indicators per message sent."`
@@ -134,6 +136,7 @@ func (LoadDayCmd) Help() string {
 	return `Examples:
 
   kith load day --spawn --users 5000 --duration 1m
+  kith load day --spawn --nodes 3 --gateways 2
 
 Each user has one connection, four direct conversations, and groups in three sizes. Direct conversations get
 60% of the messages, groups of 5 get 25%, groups of 25 get 12%, and groups of --members get 3%. Message sizes
@@ -146,7 +149,7 @@ const maxPerMessage = 100
 // Run implements `kith load day`.
 func (c *LoadDayCmd) Run() error {
 	plan, err := c.churnPlan("day")
-	if err != nil {
+	if err = cmp.Or(err, c.allow(&c.loadFlags)); err != nil {
 		return err
 	}
 	if fine := min(c.Reads, c.Typing, c.History) >= 0 && max(c.Reads, c.Typing, c.History) <= maxPerMessage; !fine {

@@ -58,8 +58,10 @@ func (*LoadWorkerCmd) Run() error {
 type LoadSocketsCmd struct {
 	loadFlags
 	processFlags
+	gatewayFlag
 	Connections int           `placeholder:"N" help:"Number of connections, one per user. Default with --spawn: the most that the open file limit allows."`
-	Nodes       int           `default:"1" help:"Number of cluster nodes to start with --spawn. They share one listen address."`
+	Nodes       int           `default:"1" help:"Number of cluster nodes to start with --spawn. The gateways, or else the nodes, share one listen address."`
+	Rate        int           `placeholder:"N" help:"After the idle measurement, send N messages per second between sampled connections for another --warmup and --duration."`
 	Warmup      time.Duration `default:"10s" help:"Time to wait before each memory reading (at one third of the connections, and at all of them)."`
 	Duration    time.Duration `default:"50s" help:"How long to hold the connections to measure idle CPU usage. This should cover several ping intervals."`
 }
@@ -70,6 +72,7 @@ func (LoadSocketsCmd) Help() string {
 
   kith load sockets --spawn
   kith load sockets --spawn --nodes 8
+  kith load sockets --spawn --nodes 3 --gateways 16 --rate 1000
   kith load sockets --addr 10.0.0.1:8000 --connections 38000 --worker 'ssh load1 kith' --worker 'ssh load2 kith'
 
 Starts as many load processes as needed. The report shows server memory per connection, kernel memory per
@@ -86,23 +89,28 @@ func (c *LoadSocketsCmd) Run() error {
 		return usage("--connections must be at least 1; it is optional only with --spawn")
 	case c.Duration < time.Second || c.Warmup < 0:
 		return usage("--duration must be at least 1s, and --warmup must not be negative")
+	case c.Rate < 0 || c.Rate > loadtest.MaxRate:
+		return usage(fmt.Sprintf("--rate must be from 0 to %d", loadtest.MaxRate))
+	}
+	if err := c.allowGateways(&c.loadFlags); err != nil {
+		return err
 	}
 	var set []string
-	if c.Nodes > 1 {
+	if c.Nodes > 1 || c.Gateways > 0 {
 		// Every node stores all users. Default-sized caches would grow during the test and inflate the
 		// measured memory per connection.
-		c.nodes, c.oneAddress, set = c.Nodes, true, []string{"listen.shared=true", "storage.cache_bytes=8MiB", "storage.mem_table_bytes=4MiB"}
+		c.nodes, c.oneAddress, set = c.Nodes, true, []string{"storage.cache_bytes=8MiB", "storage.mem_table_bytes=4MiB"}
 	}
 	connections, perNode := c.Connections, c.Connections
 	if c.Spawn {
-		room, err := nodeCapacity(c.Nodes)
+		room, err := nodeCapacity(c.nodes + c.gateways)
 		if err != nil {
 			return err
 		}
-		most := min(c.Nodes*evenShare(room, c.Nodes), loadtest.MaxProcesses*loadtest.MaxConnections)
+		most := min(c.listeners()*evenShare(room, c.listeners()), loadtest.MaxProcesses*loadtest.MaxConnections)
 		if connections, perNode = cmp.Or(connections, most), room; connections > most {
 			return exit.Errorf(exit.Machine, "the open file limit restricts %d server processes to %d connections; raise it "+
-				"(ulimit -n) or use more --nodes", c.Nodes, most)
+				"(ulimit -n) or use more --nodes or --gateways", c.listeners(), most)
 		}
 	}
 	if c.Processes == 0 && c.Workers == nil {
@@ -113,7 +121,7 @@ func (c *LoadSocketsCmd) Run() error {
 		return err
 	}
 	codec := simclient.Centrifuge{Dialect: wire.Dialect{Protocol: wire.Protobuf, Payload: wire.ProtoPayload}}
-	return c.measure(loadtest.Plan{Kind: "sockets", Connections: connections, Warmup: c.Warmup, Duration: c.Duration, Codec: codec}, perNode, all.Hold, set...)
+	return c.measure(loadtest.Plan{Kind: "sockets", Connections: connections, Rate: c.Rate, Warmup: c.Warmup, Duration: c.Duration, Codec: codec}, perNode, all.Hold, set...)
 }
 
 // evenShare returns the average number of connections per node at which no node is likely to exceed room.
@@ -126,10 +134,10 @@ func evenShare(room, nodes int) int {
 	return room - int(deviations*math.Sqrt(float64(room)))
 }
 
-// nodeCapacity returns how many users can connect to each of the nodes that --spawn starts.
-func nodeCapacity(nodes int) (int, error) {
+// nodeCapacity returns how many users can connect to each of the processes that --spawn starts.
+func nodeCapacity(processes int) (int, error) {
 	set := loadtest.SpawnedSettings()
-	if nodes > 1 {
+	if processes > 1 {
 		set = slices.Concat(set, []string{"cluster.listen=127.0.0.1:0"})
 	}
 	cfg, err := config.Load(config.Flags{Set: set}, os.Environ())
@@ -143,14 +151,17 @@ func nodeCapacity(nodes int) (int, error) {
 	return room, err
 }
 
+// listeners returns the number of spawned processes that users connect to.
+func (c *loadFlags) listeners() int { return cmp.Or(c.gateways, c.nodes, 1) }
+
 // perNode returns the connection limit for each spawned node. Users can fail over between nodes, so each
 // node accepts all connections if possible.
 func (c *loadFlags) perNode(connections int) (int, error) {
 	if !c.together {
 		return connections, loadtest.CheckConnectionLimit(connections)
 	}
-	room, err := nodeCapacity(c.nodes)
-	if err == nil && connections > room*max(c.nodes, 1) {
+	room, err := nodeCapacity(c.nodes + c.gateways)
+	if err == nil && connections > room*c.listeners() {
 		return 0, exit.Errorf(exit.Machine, "the open file limit allows %d connections per server process, but the test "+
 			"needs %d in total; raise it (ulimit -n) or use more nodes", room, connections)
 	}

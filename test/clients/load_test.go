@@ -29,6 +29,8 @@ func TestLoad_MeasuresSpawnedServer(t *testing.T) {
 		{"direct --users 20 --duration 1s --warmup 0s --raw", talking},
 		{"direct --users 20 --duration 1s --warmup 0s --protocol json", talking},
 		{"group --members 30 --senders 3 --duration 1s --warmup 0s", talking},
+		{"direct --users 20 --duration 1s --warmup 0s --gateways 2", append(talking, "busiest_cpu_us_per_message")},
+		{"sockets --connections 60 --duration 1s --warmup 0s --gateways 2 --rate 50", append(talking, "bytes_per_connection")},
 		{"idle --connections 60 --warmup 100ms", []string{"server_rss_bytes", "bytes_per_connection"}},
 	} {
 		dir := t.TempDir()
@@ -88,6 +90,7 @@ func TestLoad_ExplainsInvalidPlan(t *testing.T) {
 	for args, says := range map[string]string{
 		"direct --addr 127.0.0.1:1":            "connect",
 		"direct --users 7 --spawn":             "cannot form pairs",
+		"direct --gateways 2":                  "requires --spawn",
 		"direct --inflight 0 --spawn":          "--inflight",
 		"idle --connections 20000 --spawn":     "descriptors",
 		"group --spawn --addr 127.0.0.1:8000":  "--spawn",
