@@ -34,10 +34,12 @@ type Background struct {
 	pacing sync.WaitGroup
 
 	// These are used only on the event loop.
-	allowed int   // messages left in the current burst
-	newest  int64 // send time of the newest acknowledged message
-	acked   int64 // time of the last ack or Mark
-	silence int64 // longest gap between acks since Mark
+	allowed int    // messages left in the current burst
+	newest  int64  // send time of the newest acknowledged message
+	acked   int64  // time of the last ack or Mark
+	silence int64  // longest gap between acks since Mark
+	slowest int64  // longest time from a send to its ack since Mark
+	dropped uint64 // the result of countDropped at Mark
 }
 
 // StartBackground connects the users and starts sending. The returned context is canceled if the load
@@ -53,6 +55,7 @@ func StartBackground(ctx context.Context, s *Server, p Plan) (*Background, conte
 	l.rules.Acked = func(sent int64) {
 		now := l.pool.now()
 		y.acked, y.silence, y.newest = now, max(y.silence, now-y.acked), max(y.newest, sent)
+		y.slowest = max(y.slowest, now-sent)
 	}
 	if err := l.connectAll(ctx); err != nil {
 		return nil, nil, errors.Join(err, l.pool.close())
@@ -110,9 +113,20 @@ func (b *Background) onLoop(what func()) error {
 	return context.Cause(b.ctx)
 }
 
-// Mark starts the interval that LongestStall measures.
+// Mark starts the interval that LongestStall and Impact measure.
 func (b *Background) Mark() error {
-	return b.onLoop(func() { b.acked, b.silence = b.pool.now(), 0 })
+	return b.onLoop(func() { b.acked, b.silence, b.slowest, b.dropped = b.pool.now(), 0, 0, b.countDropped() })
+}
+
+// Impact returns the longest wait for one message's ack since Mark, and the number of users that the server
+// has disconnected or sent elsewhere. Unlike LongestStall, it shows a stall that affects only some users.
+func (b *Background) Impact() (slowest time.Duration, dropped uint64, err error) {
+	err = b.onLoop(func() { slowest, dropped = time.Duration(b.slowest), b.countDropped()-b.dropped })
+	return slowest, dropped, err
+}
+
+func (b *Background) countDropped() uint64 {
+	return b.pool.failover.moves.Ended + b.pool.failover.moves.Refused
 }
 
 // LongestStall waits until a newly sent message is acknowledged, and returns the longest gap between acks

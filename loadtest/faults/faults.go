@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"os"
+	"slices"
 	"syscall"
 	"time"
 )
@@ -44,6 +45,9 @@ var faults = []fault{
 	{"emptied", 1, (*injection).replaceWithEmpty},
 }
 
+// singleKills lists the faults that kill one node. They must not disconnect a gateway's users.
+var singleKills = []string{"kill", "kill-twice", "kill-long", "power", "emptied"}
+
 const (
 	// brief is the maximum duration of a follower fault. election is the maximum duration of a fault that
 	// should end mid-election.
@@ -66,6 +70,25 @@ type injection struct {
 	leads          bool          // the victim is the leader
 	duration       time.Duration // minimum duration
 	failover       time.Duration // 0 if not measured
+
+	// These cover the time until full recovery.
+	gap     time.Duration // longest gap between any two acks
+	slowest time.Duration // longest wait for one message's ack
+	dropped uint64        // users that were disconnected
+}
+
+// measure waits until all messages have arrived, and records how the named fault affected the users.
+func (i *injection) measure(name string) {
+	if i.gap = i.awaitService(); i.err == nil {
+		i.must(i.load.Drain())
+	}
+	if i.err == nil {
+		i.slowest, i.dropped, i.err = i.load.Impact()
+	}
+	i.note("longest gap %v, slowest ack %v, %d disconnects", i.gap, i.slowest, i.dropped)
+	if i.dropped > 0 && i.gateways != nil && slices.Contains(singleKills, name) {
+		i.must(fmt.Errorf("the loss of %s disconnected %d users from their gateways", i.victim.name, i.dropped))
+	}
 }
 
 func (i *injection) rest() []*node { return i.others(i.victim) }
@@ -146,8 +169,14 @@ func (i *injection) pause() {
 	i.victim.signal(syscall.SIGCONT)
 }
 
+// isolate partitions a node from the other nodes and, half of the time, from the gateways too.
 func (i *injection) isolate() {
-	defer i.partition(routesBetween(i.victim, i.rest()...))()
+	peers := i.rest()
+	if i.gateways != nil && i.random.IntN(2) == 0 {
+		i.note("%s is also cut from the gateways", i.victim.name)
+		peers = append(peers, i.gateways...)
+	}
+	defer i.partition(routesBetween(i.victim, peers...))()
 	i.awaitFailover()
 }
 

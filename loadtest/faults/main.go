@@ -1,11 +1,14 @@
 // Command faults repeatedly injects faults into a cluster of real nodes under load, and fails if any
 // message is lost. It requires root.
 //
-// Each node has its own network namespace and ext4 disk, and this program routes between them. It runs in
-// private namespaces, so the kernel removes all links, mounts and loop devices even if it crashes.
+// Each node and gateway has its own network namespace, and each node an ext4 disk. This program routes
+// between them. It runs in private namespaces, so the kernel removes all links, mounts and loop devices even
+// if it crashes.
 //
 // After each fault, all nodes must recover and every message must arrive exactly once and in order. The
 // stores are compared periodically, and at the end the full history is verified on every node.
+//
+// Additional clients send and read over HTTP, and Porcupine checks that their history is linearizable.
 package main
 
 import (
@@ -31,18 +34,22 @@ import (
 )
 
 var (
-	program = flag.String("kith", "bin/kith", "Kith binary to test")
-	count   = flag.Int("faults", 1000, "number of faults to inject")
-	only    = flag.String("only", "", "comma-separated fault names (default all)")
-	seed    = flag.Uint64("seed", 0, "seed for the fault sequence; node timing remains nondeterministic (default current time)")
-	pace    = flag.Duration("pace", 20*time.Millisecond, "interval between bursts of 1 to 3 messages")
-	inside  = flag.String("inside", "", "internal: working directory of the re-executed process")
+	program      = flag.String("kith", "bin/kith", "Kith binary to test")
+	count        = flag.Int("faults", 1000, "number of faults to inject")
+	only         = flag.String("only", "", "comma-separated fault names (default all)")
+	seed         = flag.Uint64("seed", 0, "seed for the fault sequence; node timing remains nondeterministic (default current time)")
+	pace         = flag.Duration("pace", 20*time.Millisecond, "interval between bursts of 1 to 3 messages")
+	gatewayCount = flag.Int("gateways", 0, "number of gateways, 0 or at least 2; users then connect only to them")
+	mutantName   = flag.String("mutant", "", "mutant to activate in a -kith built with -tags mutants; succeed only if Porcupine rejects a history")
+	inside       = flag.String("inside", "", "internal: working directory of the re-executed process")
 )
 
 const (
-	// compareEvery is the number of faults between store comparisons. It is low so that a divergence is
-	// found before a full copy overwrites it.
+	// compareEvery is the number of faults between store comparisons, and in one history. It is low so that
+	// a divergence is found before a full copy overwrites it.
 	compareEvery = 10
+	// maxGateways keeps the number of HTTP clients within http.max_conns.
+	maxGateways = 8
 	// showEvery is the number of faults between progress lines.
 	showEvery = 50
 )
@@ -56,10 +63,22 @@ func main() {
 		do = reexecInNamespaces
 	}
 	err := do(ctx)
+	if *inside != "" && *mutantName != "" {
+		err = requireRejection(err)
+	}
 	if stop(); err != nil {
 		fmt.Fprintln(os.Stderr, "FAILED:", err)
 		os.Exit(1)
 	}
+}
+
+// requireRejection inverts the result of a run with a mutant, which must end with a rejected history.
+func requireRejection(err error) error {
+	if !errors.Is(err, errNotLinearizable) {
+		return errors.Join(fmt.Errorf("no history of the mutant %s was rejected", *mutantName), err)
+	}
+	fmt.Printf("Porcupine rejected a history of the mutant %s, as expected.\n", *mutantName)
+	return nil
 }
 
 // reexecInNamespaces re-executes this program in new mount and network namespaces. It keeps the logs if
@@ -84,6 +103,9 @@ func reexecInNamespaces(ctx context.Context) error {
 }
 
 func run(ctx context.Context) (err error) {
+	if n := *gatewayCount; n != 0 && (n < 2 || n > maxGateways) {
+		return fmt.Errorf("-gateways must be 0, or from 2 to %d so that users can fail over", maxGateways)
+	}
 	deck, err := expandByWeight(*only)
 	if err != nil {
 		return err
@@ -100,17 +122,9 @@ func run(ctx context.Context) (err error) {
 	if s.load, s.ctx, err = loadtest.StartBackground(ctx, server, loadtest.Plan{Kind: "steady", InFlight: 8, Size: 128, Pace: *pace, Codec: codec}); err != nil {
 		return err
 	}
-	t := tally{began: time.Now(), of: map[string]*faultStats{}}
-	for n := 1; n <= *count && err == nil; n++ {
-		f := deck[s.random.IntN(len(deck))]
-		if err = s.inject(n, f, &t); err == nil && (n%compareEvery == 0 || n == *count) {
-			err = s.compare()
-		}
-		if err != nil {
-			err = fmt.Errorf("fault %d (%s): %w", n, f.name, err)
-		} else if n%showEvery == 0 {
-			fmt.Printf("%d faults after %v\n", n, time.Since(t.began).Round(time.Second))
-		}
+	t := tally{began: time.Now(), of: map[string][]*injection{}}
+	for first := 1; first <= *count && err == nil; first += compareEvery {
+		err = s.runRound(deck, first, min(first+compareEvery-1, *count), &t)
 	}
 	t.print(s.copies())
 	if err != nil {
@@ -124,11 +138,34 @@ func run(ctx context.Context) (err error) {
 	return err
 }
 
+// runRound injects the faults with the numbers first through last while it records a history. It then
+// checks the history and compares the stores.
+func (tb *testbed) runRound(deck []fault, first, last int, t *tally) error {
+	h := tb.record()
+	defer h.stop()
+	for n := first; n <= last; n++ {
+		f := deck[tb.random.IntN(len(deck))]
+		if err := tb.inject(n, f, t); err != nil {
+			return fmt.Errorf("fault %d (%s): %w", n, f.name, err)
+		} else if n%showEvery == 0 {
+			fmt.Printf("%d faults after %v\n", n, time.Since(t.began).Round(time.Second))
+		}
+	}
+	if err := cmp.Or(h.check(*inside, t), tb.compare()); err != nil {
+		return fmt.Errorf("faults %d to %d: %w", first, last, err)
+	}
+	return nil
+}
+
 // expandByWeight returns the named faults, each repeated according to its weight. An empty names selects
 // all faults.
 func expandByWeight(names string) (deck []fault, err error) {
 	var known []string
-	for _, f := range faults {
+	all := faults
+	if *gatewayCount > 0 {
+		all = slices.Concat(faults, gatewayFaults)
+	}
+	for _, f := range all {
 		if known = append(known, f.name); names == "" || slices.Contains(strings.Split(names, ","), f.name) {
 			deck = append(deck, slices.Repeat([]fault{f}, f.weight)...)
 		}
@@ -139,49 +176,4 @@ func expandByWeight(names string) (deck []fault, err error) {
 		}
 	}
 	return deck, nil
-}
-
-// A tally collects the statistics for the final summary.
-type tally struct {
-	began time.Time
-	of    map[string]*faultStats
-}
-
-// faultStats summarizes the injections of one kind of fault.
-type faultStats struct {
-	count, atLeader int
-	failovers       []time.Duration // longest gap between acks, per failover
-}
-
-func (t *tally) add(name string, b *injection) {
-	o := cmp.Or(t.of[name], &faultStats{})
-	t.of[name] = o
-	if o.count++; b.leads {
-		o.atLeader++
-	}
-	if b.failover > 0 {
-		o.failovers = append(o.failovers, b.failover)
-	}
-}
-
-func (t *tally) print(copies int) {
-	const format = "%-14s %6v %10v %10v %8v %8v\n"
-	fmt.Printf(format, "fault", "count", "at leader", "failovers", "median", "worst")
-	row := func(name string, o *faultStats) {
-		var median, worst any = "", ""
-		if n := len(o.failovers); n > 0 {
-			slices.Sort(o.failovers)
-			median, worst = o.failovers[n/2].Round(time.Millisecond), o.failovers[n-1].Round(time.Millisecond)
-		}
-		fmt.Printf(format, name, o.count, o.atLeader, len(o.failovers), median, worst)
-	}
-	all := &faultStats{}
-	for _, f := range faults {
-		if o := t.of[f.name]; o != nil {
-			row(f.name, o)
-			all = &faultStats{all.count + o.count, all.atLeader + o.atLeader, append(all.failovers, o.failovers...)}
-		}
-	}
-	row("all", all)
-	fmt.Printf("Failover time is the longest gap between acks.\nRan for %v; nodes fetched %d copies of the store.\n", time.Since(t.began).Round(time.Second), copies)
 }

@@ -32,11 +32,11 @@ const (
 // settings force frequent flushes, and keep the Raft log so short that a node needs a full copy of the
 // store after a few seconds offline.
 var settings = []string{
-	"tenants.bench.profile=bench", "listen.insecure=true", "max_connections=200", "max_unauthenticated=200", "http.max_conns=16",
+	"tenants.bench.profile=bench", "listen.insecure=true", "max_connections=200", "max_unauthenticated=200", "http.max_conns=64",
 	"storage.mem_table_bytes=4MiB", "storage.min_free_bytes=128MiB", "cluster.log_retention_bytes=64KiB",
 }
 
-// A node is a server with its network namespace and its disk.
+// A node is a server with its network namespace and its disk, or a gateway, which has no disk.
 type node struct {
 	loadtest.Server
 	testbed        *testbed
@@ -44,6 +44,7 @@ type node struct {
 	network, image string // paths of the namespace file and disk image
 	disk           string // where the image is mounted
 	invitation     string
+	gateway        bool
 
 	process *exec.Cmd // nil while stopped
 	done    chan struct{}
@@ -52,19 +53,25 @@ type node struct {
 }
 
 func (tb *testbed) newNode(dir string, number int) *node {
-	n := &node{testbed: tb, name: fmt.Sprint("n", number), ip: fmt.Sprintf("10.0.%d.2", number), thaw: func() {}}
+	n := tb.newProcess(dir, fmt.Sprint("n", number), number)
 	n.disk = filepath.Join(dir, n.name)
-	n.network, n.image, n.DataDir = n.disk+".net", n.disk+".img", filepath.Join(n.disk, "data")
+	n.image, n.DataDir = n.disk+".img", filepath.Join(n.disk, "data")
+	tb.run("mkfs.ext4", "-q", "-m", "0", n.image, diskSize)
+	n.mount()
+	return n
+}
+
+// newProcess creates the network namespace of a node or gateway, on the subnet with the given number.
+func (tb *testbed) newProcess(dir, name string, number int) *node {
+	n := &node{testbed: tb, name: name, ip: fmt.Sprintf("10.0.%d.2", number), network: filepath.Join(dir, name+".net"), thaw: func() {}}
 	n.Address, n.Internal = n.ip+":"+publicPort, "http://"+n.ip+":"+internalPort
-	n.URL = "ws://" + n.Address + "/connection/websocket"
+	n.URL, n.HTTP = "ws://"+n.Address+"/connection/websocket", "http://"+n.Address
 	router := fmt.Sprintf("10.0.%d.1", number)
 	tb.must(os.WriteFile(n.network, nil, 0o600))
 	tb.run("unshare", "--net="+n.network, "true")
 	tb.runWithInput(fmt.Sprintf("link add name %[1]s up type veth peer name eth0 netns %s\naddress add %s/24 dev %[1]s\n", n.name, n.network, router), "ip", "-batch", "-")
 	tb.runWithInput(fmt.Sprintf("link set lo up\nlink set eth0 up\naddress add %s/24 dev eth0\nroute add default via %s\n", n.ip, router),
 		"nsenter", "--net="+n.network, "ip", "-batch", "-")
-	tb.run("mkfs.ext4", "-q", "-m", "0", n.image, diskSize)
-	n.mount()
 	return n
 }
 
@@ -75,16 +82,19 @@ func (n *node) start() {
 	if n.testbed.err != nil {
 		return
 	}
-	args := []string{"--net=" + n.network, *program, "serve", "--json", "--data-dir", n.DataDir, "--listen-ws", n.Address, "--listen-internal", n.ip + ":" + internalPort}
-	own := []string{"cluster.name=" + n.name}
-	if n.invitation != "" {
+	command, own := []string{"serve", "--data-dir", n.DataDir}, []string{"cluster.name=" + n.name}
+	if n.gateway {
+		command, own = []string{"gateway"}, append(own, "cluster.join="+n.invitation)
+	} else if n.invitation != "" {
 		own = append(own, "cluster.listen="+n.ip+":"+clusterPort, "cluster.join="+n.invitation)
 	}
+	args := slices.Concat([]string{"--net=" + n.network, *program}, command, []string{"--json", "--listen-ws", n.Address, "--listen-internal", n.ip + ":" + internalPort})
 	for _, setting := range append(own, settings...) {
 		args = append(args, "--set", setting)
 	}
 	cmd, done := exec.Command("nsenter", args...), make(chan struct{})
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
+	cmd.Env = append(os.Environ(), cluster.MutantEnv+"="+*mutantName)
 	said, err := cmd.StderrPipe()
 	if err == nil {
 		err = cmd.Start()

@@ -31,15 +31,16 @@ const (
 // testbed holds the nodes and the network between them. After the first error its methods do
 // nothing, so a fault needs no error handling.
 type testbed struct {
-	ctx    context.Context
-	random *rand.Rand
-	log    *os.File // combined node and fault log
-	nodes  []*node
-	load   *loadtest.Background
-	err    error
+	ctx      context.Context
+	random   *rand.Rand
+	log      *os.File // combined node and fault log
+	nodes    []*node
+	gateways []*node
+	load     *loadtest.Background
+	err      error
 }
 
-// open starts a single server, and grows it to a cluster.
+// open starts a single server, and grows it to a cluster. It returns the server that users connect to.
 func (tb *testbed) open(dir string) (server *loadtest.Server, err error) {
 	if tb.log, err = os.OpenFile(filepath.Join(dir, logName), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600); err != nil {
 		return nil, err
@@ -58,15 +59,22 @@ func (tb *testbed) open(dir string) (server *loadtest.Server, err error) {
 		first.Others = append(first.Others, &n.Server)
 	}
 	tb.awaitHealthy()
+	if server = &first.Server; *gatewayCount > 0 {
+		server = tb.addGateways(dir, *gatewayCount)
+		tb.awaitHealthy()
+	}
 	token, err := loadtest.Tokens(first.DataDir)
-	for _, n := range tb.nodes {
+	for _, n := range tb.processes() {
 		n.Token = token
 	}
-	return &first.Server, cmp.Or(tb.err, err)
+	return server, cmp.Or(tb.err, err)
 }
 
+// processes returns the nodes, followed by the gateways.
+func (tb *testbed) processes() []*node { return slices.Concat(tb.nodes, tb.gateways) }
+
 func (tb *testbed) close() {
-	for _, n := range tb.nodes {
+	for _, n := range tb.processes() {
 		n.thaw()
 		n.kill()
 	}
@@ -87,7 +95,7 @@ func (tb *testbed) inject(number int, f fault, t *tally) error {
 	f.do(b)
 	tb.note("fault %d is over; failover %v", number, b.failover)
 	if tb.awaitHealthy(); tb.err == nil {
-		tb.must(tb.load.Drain())
+		b.measure(f.name)
 	}
 	if tb.err != nil {
 		for _, n := range tb.nodes {
@@ -95,23 +103,23 @@ func (tb *testbed) inject(number int, f fault, t *tally) error {
 		}
 		return tb.err
 	}
-	t.add(f.name, b)
+	t.of[f.name] = append(t.of[f.name], b)
 	return nil
 }
 
 // awaitHealthy waits until all nodes report a healthy cluster and agree on the leader, which it returns.
 func (tb *testbed) awaitHealthy() (leader *node) {
-	tb.await("all nodes to be ready", func() bool {
+	tb.await("all nodes and gateways to be ready", func() bool {
 		leader = nil
 		for _, n := range tb.nodes {
 			status := n.status()
-			if !loadtest.IsClusterHealthy(status, nodeCount) || leader != nil && leader.name != status.Leader ||
+			if !loadtest.IsClusterHealthy(status, nodeCount) || !tb.hasAllGateways(status) || leader != nil && leader.name != status.Leader ||
 				slices.ContainsFunc(status.Nodes, func(n cluster.NodeStatus) bool { return n.DiskLow }) {
 				return false
 			}
 			leader = tb.nodes[slices.IndexFunc(tb.nodes, func(n *node) bool { return n.name == status.Leader })]
 		}
-		return true
+		return !slices.ContainsFunc(tb.gateways, func(g *node) bool { return !g.serves() })
 	})
 	return leader
 }
@@ -152,7 +160,7 @@ func (tb *testbed) others(but *node) []*node {
 // await polls until done returns true. It fails on timeout or if a node exits unexpectedly.
 func (tb *testbed) await(what string, done func() bool) {
 	for end := time.Now().Add(waitTimeout); tb.err == nil && !done(); tb.sleep(pollEvery) {
-		for _, n := range tb.nodes {
+		for _, n := range tb.processes() {
 			if n.process != nil && n.ended() && !n.mayEnd {
 				tb.must(fmt.Errorf("%s exited unexpectedly: %v", n.name, n.process.ProcessState))
 			}
