@@ -128,8 +128,9 @@ func (c *Child) Grow(ctx context.Context, nodes int, spawn func(settings ...stri
 }
 
 // AddGateways starts gateways for the server's cluster. It returns the first one, with the rest in Others.
-// If shared is true, they all listen on one address. Stop also stops the gateways.
-func (c *Child) AddGateways(ctx context.Context, gateways int, shared bool) (*Server, error) {
+// connections is the limit of each gateway. If shared is true, they all listen on one address. Stop also
+// stops the gateways.
+func (c *Child) AddGateways(ctx context.Context, gateways, connections int, shared bool) (*Server, error) {
 	ctx, cancel := context.WithTimeout(ctx, growTimeout)
 	defer cancel()
 	var i httpapi.Invitation
@@ -138,7 +139,7 @@ func (c *Child) AddGateways(ctx context.Context, gateways int, shared bool) (*Se
 	}
 	var all []*Server
 	for n := 1; n <= gateways; n++ {
-		g := &Child{options: c.options, gateway: true}
+		g := &Child{options: options{c.program, connections, c.raw}, gateway: true}
 		g.settings = append(slices.Clone(c.settings), fmt.Sprint("cluster.name=gateway-", n), "cluster.join="+i.Join)
 		if shared && n > 1 {
 			g.settings = append(g.settings, SharedAddress(all[0].Address, c.raw)...)

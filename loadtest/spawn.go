@@ -42,7 +42,7 @@ type Child struct {
 	grown    []*Child // the other nodes of its cluster, and its gateways
 }
 
-// options holds the arguments of Spawn that a server's gateways inherit.
+// options holds the arguments of Spawn that each start of the process needs.
 type options struct {
 	program     string
 	connections int

@@ -521,8 +521,12 @@ func (c *loadFlags) measure(plan loadtest.Plan, connections int, run loadRun, se
 		if c.nodes >= loadtest.MaxNodes {
 			settings = append(settings, fmt.Sprint("cluster.voters=", loadtest.MaxNodes))
 		}
+		limit, nodeLimit := perNode+spareConnections, perNode+spareConnections
+		if c.gateways > 0 {
+			nodeLimit = spareConnections
+		}
 		spawn := func(more ...string) (*loadtest.Child, error) {
-			return loadtest.Spawn(ctx, program, c.Dir, perNode+spareConnections, c.Raw, c.TLS, slices.Concat(settings, more)...)
+			return loadtest.Spawn(ctx, program, c.Dir, nodeLimit, c.Raw, c.TLS, slices.Concat(settings, more)...)
 		}
 		child, err := spawn()
 		if err != nil {
@@ -532,7 +536,7 @@ func (c *loadFlags) measure(plan loadtest.Plan, connections int, run loadRun, se
 		if c.oneAddress && c.gateways == 0 {
 			settings = append(settings, loadtest.SharedAddress(child.Address, c.Raw)...)
 		}
-		server, err := c.grow(ctx, child, spawn)
+		server, err := c.grow(ctx, child, limit, spawn)
 		if err != nil {
 			return nil, exit.With(exit.Server, err)
 		}
@@ -545,7 +549,7 @@ func (c *loadFlags) measure(plan loadtest.Plan, connections int, run loadRun, se
 }
 
 // grow adds the remaining nodes and the gateways to child, and returns the server that users connect to.
-func (c *loadFlags) grow(ctx context.Context, child *loadtest.Child, spawn func(...string) (*loadtest.Child, error)) (*loadtest.Server, error) {
+func (c *loadFlags) grow(ctx context.Context, child *loadtest.Child, perGateway int, spawn func(...string) (*loadtest.Child, error)) (*loadtest.Server, error) {
 	if c.nodes > 1 {
 		if err := child.Grow(ctx, c.nodes, spawn); err != nil {
 			return nil, err
@@ -554,7 +558,7 @@ func (c *loadFlags) grow(ctx context.Context, child *loadtest.Child, spawn func(
 	if c.gateways == 0 {
 		return &child.Server, nil
 	}
-	return child.AddGateways(ctx, c.gateways, c.oneAddress)
+	return child.AddGateways(ctx, c.gateways, perGateway, c.oneAddress)
 }
 
 // runningNodes returns the first server in --addr, with any remaining nodes in its Others field.

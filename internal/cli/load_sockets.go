@@ -103,7 +103,7 @@ func (c *LoadSocketsCmd) Run() error {
 	}
 	connections, perNode := c.Connections, c.Connections
 	if c.Spawn {
-		room, err := nodeCapacity(c.nodes + c.gateways)
+		room, err := c.capacity()
 		if err != nil {
 			return err
 		}
@@ -134,17 +134,21 @@ func evenShare(room, nodes int) int {
 	return room - int(deviations*math.Sqrt(float64(room)))
 }
 
-// nodeCapacity returns how many users can connect to each of the processes that --spawn starts.
-func nodeCapacity(processes int) (int, error) {
+// capacity returns how many users can connect to each spawned gateway or, without gateways, to each node.
+func (c *loadFlags) capacity() (int, error) {
 	set := loadtest.SpawnedSettings()
-	if processes > 1 {
+	if c.nodes > 1 {
 		set = slices.Concat(set, []string{"cluster.listen=127.0.0.1:0"})
 	}
 	cfg, err := config.Load(config.Flags{Set: set}, os.Environ())
 	if err != nil {
 		return 0, exit.With(exit.Usage, err)
 	}
-	room, err := server.MaxConnections(cfg)
+	limit := server.MaxConnections
+	if c.gateways > 0 {
+		limit = server.MaxGatewayConnections
+	}
+	room, err := limit(cfg)
 	if room -= spareConnections; err == nil && room < 1 {
 		return 0, exit.Errorf(exit.Machine, "the open file limit is too low for the server to accept connections; raise it (ulimit -n)")
 	}
@@ -160,7 +164,7 @@ func (c *loadFlags) perNode(connections int) (int, error) {
 	if !c.together {
 		return connections, loadtest.CheckConnectionLimit(connections)
 	}
-	room, err := nodeCapacity(c.nodes + c.gateways)
+	room, err := c.capacity()
 	if err == nil && connections > room*c.listeners() {
 		return 0, exit.Errorf(exit.Machine, "the open file limit allows %d connections per server process, but the test "+
 			"needs %d in total; raise it (ulimit -n) or use more nodes", room, connections)

@@ -8,9 +8,9 @@ import (
 
 func TestLoadSockets_LimitsUsersPerNode(t *testing.T) {
 	t.Parallel()
-	room, err := nodeCapacity(3)
-	must(t, err)
 	flags := loadFlags{together: true, nodes: 3}
+	room, err := flags.capacity()
+	must(t, err)
 	if got, err := flags.perNode(3 * room); err != nil || got != room {
 		t.Errorf("each node takes %d, %v; want %d", got, err, room)
 	}

@@ -23,12 +23,24 @@ import (
 const spareFiles = 500
 
 // MaxConnections returns the highest max_connections that this process's open file limit allows.
-func MaxConnections(c config.Config) (int, error) {
+func MaxConnections(c config.Config) (int, error) { return connectionsBeside(otherDescriptors(c)) }
+
+// MaxGatewayConnections is like MaxConnections, but for a gateway.
+func MaxGatewayConnections(c config.Config) (int, error) {
+	return connectionsBeside(gatewayDescriptors(c))
+}
+
+// gatewayDescriptors is like otherDescriptors, but for a gateway.
+func gatewayDescriptors(c config.Config) int {
+	return c.HTTP.MaxConns + httpapi.InternalConns + spareFiles
+}
+
+func connectionsBeside(reserved int) (int, error) {
 	var limit syscall.Rlimit
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil {
 		return 0, fmt.Errorf("read the open file limit: %w", err)
 	}
-	return min(int(min(limit.Cur, 1<<30))-otherDescriptors(c), config.ConnectionsCeiling), nil
+	return min(int(min(limit.Cur, 1<<30))-reserved, config.ConnectionsCeiling), nil
 }
 
 // otherDescriptors returns the number of file descriptors to reserve for everything except client sockets.
