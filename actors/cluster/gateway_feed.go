@@ -23,28 +23,30 @@ type gatewayFeed struct {
 	accepted bool // the link's messages belong to this subscription
 	live     bool // a commit has arrived
 
-	index     uint64    // the published index at the last check
-	currentAt time.Time // when the feed was last known to be up to date
+	index    uint64    // the published index at the last check
+	deadline time.Time // when the feed counts as stalled, unless it advances
 }
 
 // checkFeed subscribes to another node if the feed has ended or stalled, or if a better node is available.
-// It reports whether the feed is up to date and its node has a leader.
+// It reports whether the feed keeps up and its node has a leader.
 func (g *Gateway) checkFeed() (works bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	f, index := &g.feed, g.publisher.index
-	behind := slices.ContainsFunc(g.allLinks(), func(l *nodeLink) bool { h := l.heartbeat.Load(); return h != nil && h.Applied > index })
-	current := f.live && f.link.responds(feedTimeout) && (index > f.index || !behind)
-	if f.index = index; current {
-		f.currentAt = time.Now()
-	} else if f.link != nil && time.Since(f.currentAt) > feedTimeout {
-		f.link.stalledAt = time.Now()
+	f, index, others := &g.feed, g.publisher.index, slices.DeleteFunc(g.allLinks(), func(l *nodeLink) bool { return l == g.feed.link })
+	behind := slices.ContainsFunc(others, func(l *nodeLink) bool { h := l.heartbeat.Load(); return h != nil && h.Applied > index })
+	advances := f.live && (index > f.index || !behind)
+	switch f.index = index; {
+	case f.link == nil:
+	case advances && f.link.responds(feedTimeout):
+		f.deadline = time.Now().Add(feedTimeout)
+	case time.Now().After(f.deadline) && slices.ContainsFunc(others, func(l *nodeLink) bool { return l.responds(feedTimeout) }):
+		f.link.stalledAt = time.Now() // If no node responds, the gateway itself is overloaded, and a switch would add work.
 	}
 	if best := g.bestFeed(); best != nil && best != f.link {
 		g.subscribe(best)
 		return false // An isolated gateway must accept no command until the new feed has fixed its starting point.
 	}
-	return current && f.link.ready(feedTimeout)
+	return advances && f.link.ready(livenessTimeout)
 }
 
 // bestFeed returns the node to subscribe to, or nil if none is ready. It spares the leader, which is the
@@ -60,7 +62,7 @@ func (g *Gateway) bestFeed() *nodeLink {
 // sessions and no pending commands, so it skips to the end of the log. The caller must hold g.mu.
 func (g *Gateway) subscribe(l *nodeLink) {
 	previous := g.feed.link
-	g.feed = gatewayFeed{link: l, id: g.switches.Add(1), index: g.publisher.index, currentAt: time.Now()}
+	g.feed = gatewayFeed{link: l, id: g.switches.Add(1), index: g.publisher.index, deadline: time.Now().Add(livenessTimeout)}
 	req := &clusterpb.Subscribe{Id: g.feed.id, After: g.publisher.index, MinIndex: max(g.publisher.index, g.reads.highestIndex())}
 	if g.isolated.Load() {
 		req.After = 0

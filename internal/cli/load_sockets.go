@@ -97,9 +97,12 @@ func (c *LoadSocketsCmd) Run() error {
 	}
 	var set []string
 	if c.Nodes > 1 || c.Gateways > 0 {
+		c.nodes, c.oneAddress = c.Nodes, true
+	}
+	if c.Nodes > 1 && c.Gateways == 0 {
 		// Every node stores all users. Default-sized caches would grow during the test and inflate the
 		// measured memory per connection.
-		c.nodes, c.oneAddress, set = c.Nodes, true, []string{"storage.cache_bytes=8MiB", "storage.mem_table_bytes=4MiB"}
+		set = []string{"storage.cache_bytes=8MiB", "storage.mem_table_bytes=4MiB"}
 	}
 	connections, perNode := c.Connections, c.Connections
 	if c.Spawn {
