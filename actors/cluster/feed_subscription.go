@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -12,7 +13,8 @@ import (
 	"kith/actors/tenancy"
 )
 
-// progressDelay is how long a gateway may wait to learn the index of entries that hold nothing for it.
+// progressDelay is how long a gateway may wait for entries that none of its clients is waiting for. Without
+// it, each login would wake every gateway.
 const progressDelay = 50 * time.Millisecond
 
 // A subscription sends one gateway its part of each log entry: the results of its commands, and the events
@@ -26,6 +28,7 @@ type subscription struct {
 	mu             sync.Mutex                        // guards the fields below, and orders commits and tenants in out
 	index          uint64                            // the last entry that was published; zero until the first
 	revision       uint64                            // of the last published entry that wrote anything
+	unsent         []*pb.PeerOutcome                 // of the entries since the last commit
 	progressDue    bool                              // sendProgress is scheduled
 	tenants        map[entity.Tenant]*tenancy.Tenant // as last sent
 	tenantsVersion uint64
@@ -55,7 +58,7 @@ func (s *subscription) goLive() error {
 	}
 	s.mu.Lock()
 	s.index, s.revision = s.router.seen.Load(), s.Published(entity.Ref{})
-	s.sendCommit(nil)
+	s.sendCommit()
 	s.mu.Unlock()
 	s.feeds.add(s)
 	return nil
@@ -72,50 +75,54 @@ func (s *subscription) end() {
 // publish sends the gateway's part of an entry. Entries must arrive in order, without gaps.
 func (s *subscription) publish(index uint64, e *entry) {
 	var outcomes []*pb.PeerOutcome
+	urgent := false
 	for i, encoded := range e.outcomes {
-		if out := s.outcomeFor(encoded, e.results.Calls[i].Events); out != nil {
-			outcomes = append(outcomes, out)
+		events := s.filter(e.results.Calls[i].Events)
+		if own := encoded.Router == s.gateway.id; own || events != nil {
+			outcomes = append(outcomes, gatewayOutcome(encoded, own, events))
+			urgent = urgent || own || slices.ContainsFunc(events, hasRecipients)
 		}
 	}
 	s.refreshTenants()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.index, s.revision = index, max(s.revision, e.results.Revision)
+	s.index, s.revision, s.unsent = index, max(s.revision, e.results.Revision), append(s.unsent, outcomes...)
 	switch {
-	case outcomes != nil:
-		s.sendCommit(outcomes)
+	case urgent:
+		s.sendCommit()
 	case !s.progressDue:
 		s.progressDue = true
 		time.AfterFunc(progressDelay, s.sendProgress)
 	}
 }
 
+func hasRecipients(e *entity.Event) bool { return e.Audience.Users != nil || e.Audience.Subscribers }
+
 func (s *subscription) sendProgress() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.progressDue = false
-	s.sendCommit(nil)
+	s.sendCommit()
 }
 
-// sendCommit queues a commit for the current index. The caller must hold s.mu.
-func (s *subscription) sendCommit(outcomes []*pb.PeerOutcome) {
-	if !s.ended.Load() {
-		s.out.put(&clusterpb.Message{Kind: &clusterpb.Message_Commit{Commit: &clusterpb.Commit{Index: s.index, Revision: s.revision, Outcomes: outcomes}}})
+// sendCommit queues a commit for the current index, with the unsent outcomes. The caller must hold s.mu.
+func (s *subscription) sendCommit() {
+	commit := &clusterpb.Commit{Index: s.index, Revision: s.revision, Outcomes: s.unsent}
+	if s.unsent = nil; !s.ended.Load() {
+		s.out.put(&clusterpb.Message{Kind: &clusterpb.Message_Commit{Commit: commit}})
 	}
 }
 
-// outcomeFor returns the part of an outcome that the gateway needs, or nil.
-func (s *subscription) outcomeFor(from *pb.PeerOutcome, events []*entity.Event) (out *pb.PeerOutcome) {
-	if from.Router == s.gateway.id {
+// gatewayOutcome returns an outcome with the given events. It includes the result if the call is the gateway's own.
+func gatewayOutcome(from *pb.PeerOutcome, own bool, events []*entity.Event) *pb.PeerOutcome {
+	out := &pb.PeerOutcome{}
+	if own {
 		out = &pb.PeerOutcome{Router: from.Router, Number: from.Number, Reply: from.Reply, Error: from.Error, Cost: from.Cost, Awaited: from.Awaited}
 	}
-	for _, e := range s.filter(events) {
+	for _, e := range events {
 		text, err := e.Marshal()
 		if err != nil { // Sessions see the gap, and read the event from its log.
 			continue
-		}
-		if out == nil {
-			out = &pb.PeerOutcome{}
 		}
 		out.Events, out.Audiences = append(out.Events, text), append(out.Audiences, 0)
 	}
@@ -139,9 +146,16 @@ func (s *subscription) filter(events []*entity.Event) (kept []*entity.Event) {
 }
 
 func (s *subscription) signal(signals []*entity.Event) {
-	if kept := s.filter(signals); kept != nil {
-		s.out.put(signalsMessage(0, kept))
+	kept := s.filter(signals)
+	if kept == nil {
+		return
 	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.unsent != nil { // An unsent event, such as a block, can change who receives the signals.
+		s.sendCommit()
+	}
+	s.out.put(signalsMessage(0, kept))
 }
 
 // refreshTenants sends the tenants that have changed since its last call.
