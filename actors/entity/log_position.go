@@ -54,7 +54,7 @@ func (r *Registry) LogState(rows Reader, ref Ref, pol *policy.Policy, incarnatio
 
 // Position returns the position of a subscriber who is fully caught up.
 func (s LogState) Position(f Subscription) Position {
-	return Position{Ref: f.Ref, Head: s.Seq, Floor: s.Seq + 1, Epoch: s.Epoch, Revision: s.Revision, PushToMembers: s.PushToMembers, JoinSeq: f.JoinSeq}
+	return Position{Ref: f.Ref, Head: s.Seq, At: s.At, Floor: s.Seq + 1, Epoch: s.Epoch, Revision: s.Revision, PushToMembers: s.PushToMembers, JoinSeq: f.JoinSeq}
 }
 
 // lastRevision returns the revision of the log's last event, or 0. Only queries may call it.
@@ -75,6 +75,10 @@ func (v *View) pushToMembers() bool {
 type InitialPositions struct {
 	Positions []Position // the user's own log first, then ordered by latest event
 	More      bool       // some of the user's conversations were omitted
+
+	// Elsewhere lists the user's subscriptions in other stores, whose positions must be read there. It is from
+	// the same snapshot as the position in the user's own log.
+	Elsewhere []Subscription
 }
 
 // A Position is the state of a log for one viewer, in the durable view.
@@ -88,6 +92,7 @@ type Position struct {
 	PushToMembers bool   // events are sent to all members, and not only to subscribers
 	Since         uint64 // the log's head when the viewer joined; 0 if they joined at the start
 	JoinSeq       uint64 // seq of the join event in the viewer's own log; set only in InitialPositions
+	At            int64  // of the last event, in Unix milliseconds; set only with JoinSeq
 	Err           *Error // NotFound if the log does not exist or is hidden from the viewer
 	Fault         error  // the cause of an internal Err, for the server's log
 
