@@ -23,6 +23,7 @@ type entry struct {
 
 	outcomes []*pb.PeerOutcome // the encoded form of results.Calls, once the entry is encoded or decoded
 	decoded  bool              // replies exist only in outcomes
+	replaced *membership       // the previous membership, once an entry with a new one is applied
 }
 
 func (e *entry) encode() ([]byte, error) {

@@ -64,6 +64,26 @@ var (
 		"the node no longer has the log entries that the gateway missed")
 	errNotForGateways = entity.DefineError(entity.Denied, "not_for_gateways",
 		"a gateway can make only the requests of connected users")
+	errWrongSet = entity.DefineError(entity.Overloaded, "wrong_replica_set",
+		"the node belongs to another replica set")
+	errNodeMoved = entity.DefineError(entity.Conflict, "node_moved",
+		"a split has moved this node to another replica set")
+	errNodeInOtherSet = entity.DefineError(entity.Conflict, "node_in_other_set",
+		"a node named {name} is in replica set {set}; to replace it, join through a node of that set, or choose another cluster.name")
+	errSetNotFound = entity.DefineError(entity.NotFound, "replica_set_not_found",
+		"there is no replica set {set}; list the sets with kith cluster status")
+	errSetHasOneShard = entity.DefineError(entity.Conflict, "replica_set_has_one_shard",
+		"a replica set with one shard cannot be split")
+	errSplitNodeCount = entity.DefineError(entity.Invalid, "split_node_count",
+		"name as many different learners as the set has voters: {count}; add learners with kith cluster invite on a node of the set")
+	errNotALearner = entity.DefineError(entity.Invalid, "not_a_learner",
+		"{name} is not a learner of replica set {set}; list the nodes with kith cluster status")
+	errLearnerNotReady = entity.DefineError(entity.Conflict, "learner_not_ready",
+		"{name} is unreachable, is still catching up, or has a disk or clock problem; check kith cluster status, and try again")
+	errSplitInProgress = entity.DefineError(entity.Conflict, "split_in_progress",
+		"a split is in progress; check kith cluster status, and try again when it has finished")
+	errSplitUnfinished = entity.DefineError(entity.Unknown, "split_unfinished",
+		"the split has started, and finishes by itself once both sets have a leader; check kith cluster status")
 	errPeerRecovered = entity.DefineError(entity.Conflict, "peer_recovered",
 		"the node now belongs to a recovered copy of this cluster")
 	errClusterMismatch = entity.DefineError(entity.Conflict, "cluster_mismatch",

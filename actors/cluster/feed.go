@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"sync"
@@ -11,7 +12,8 @@ import (
 	"kith/actors/entity"
 )
 
-// This file and the other feed files implement a node's side of its connection to a gateway.
+// This file and the other feed files implement a node's side of its connection to a gateway. A node of
+// another replica set connects in the same way, so "gateway" includes it here.
 //
 // A gateway keeps a Feed stream to every node, so all nodes know its users. It subscribes on one of them,
 // which then sends the gateway's part of each log entry and answers its reads. Presence and reads share the
@@ -33,6 +35,10 @@ type feedStream struct {
 func (s service) Feed(stream clusterpb.Cluster_FeedServer) error {
 	if !s.begun.Load() {
 		return errNodeStarting
+	}
+	if r := s.machine.membership.Load(); setOf(stream.Context()) != r.Shards.First {
+		redirect := &Heartbeat{Shards: r.Shards, Sets: r.Sets}
+		return cmp.Or(stream.Send(&clusterpb.Batch{Messages: []*clusterpb.Message{redirect.message()}}), error(errWrongSet))
 	}
 	gateway, err := s.sendingGateway(stream.Context())
 	if err != nil {
@@ -56,7 +62,8 @@ func (s service) Feed(stream clusterpb.Cluster_FeedServer) error {
 
 func (g *group) gatewayHeartbeat() *clusterpb.Message {
 	heartbeat := g.heartbeatNow()
-	heartbeat.Members = g.machine.membership.Load().Members
+	r := g.machine.membership.Load()
+	heartbeat.Shards, heartbeat.Members, heartbeat.GatewayKeys = r.Shards, r.Members, r.GatewayKeys
 	return heartbeat.message()
 }
 
@@ -86,7 +93,7 @@ func (f *feedStream) handleGatewayHeartbeat(text []byte) error {
 	if h.Contract < f.machine.membership.Load().Contract {
 		return errNodeVersionTooOld
 	}
-	if f.gateway.lastHeartbeat.Swap(h) == nil {
+	if f.gateway.lastHeartbeat.Swap(h) == nil && !f.gateway.isNode {
 		f.Log.Info("gateway connected", "gateway", h.Name)
 	}
 	return nil
@@ -185,7 +192,9 @@ func (f *feeds) presenceChanged(c entity.PresenceChange) {
 	if all := f.all(); len(all) > 0 {
 		m := presenceMessage(c)
 		for _, s := range all {
-			s.out.putLazily(m)
+			if !s.gateway.isNode && (c.Room != 0 || s.Owns(entity.User(c.Tenant, c.User))) { // Every node hears of every change.
+				s.out.putLazily(m)
+			}
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 
 	"kith/actors/cluster/clusterpb"
 	"kith/actors/entity"
+	"kith/actors/host"
 	"kith/actors/pb"
 )
 
@@ -50,14 +51,21 @@ func gatewayUser(t entity.Tenant, user, device string) (entity.Caller, bool) {
 // read starts a gateway's read. Its result is sent whenever it is ready, independently of other reads.
 func (s *subscription) read(r *clusterpb.Read) {
 	respond := func(result *clusterpb.ReadResult) {
-		if s.ended.Load() { // The read may have been canceled, and the gateway sends it again.
-			return
-		}
 		result.Id, result.Index = r.Id, s.machine.applying.Load()
-		s.out.put(&clusterpb.Message{Kind: &clusterpb.Message_ReadResult{ReadResult: result}})
+		if !s.ended.Load() && s.Ownership().Set == s.gateway.set { // Otherwise the gateway sends the read again.
+			s.out.put(&clusterpb.Message{Kind: &clusterpb.Message_ReadResult{ReadResult: result}})
+		}
+	}
+	if s.gateway.isNode && (r.GetAsks() != nil || r.GetRows() != nil) {
+		ownSet{s.group}.whenCurrent(func() { s.readForNode(r, respond) }, func(err *entity.Error) { respond(&clusterpb.ReadResult{Error: err.Proto()}) })
+		return
 	}
 	if query := r.GetQuery(); query != nil {
 		s.readQuery(query, respond)
+		return
+	}
+	if call := r.GetTarget(); call != nil {
+		respond(s.readTarget(call))
 		return
 	}
 	if token := r.GetToken(); token != nil {
@@ -71,19 +79,15 @@ func (s *subscription) read(r *clusterpb.Read) {
 	}
 	switch r := r.Kind.(type) {
 	case *clusterpb.Read_Positions:
-		s.Positions(viewer, s.ended.Load, refsFromProto(r.Positions.Logs), func(all []entity.Position) {
+		ownSet{s.group}.positions(viewer, s.ended.Load, refsFromProto(r.Positions.Logs), func(all []entity.Position) {
 			respond(&clusterpb.ReadResult{Positions: positionsToProto(all)})
 		})
 	case *clusterpb.Read_InitialPositions:
-		heard := map[entity.Ref]uint64{}
-		for i, ref := range refsFromProto(r.InitialPositions.Logs)[:min(len(r.InitialPositions.Logs), len(r.InitialPositions.Seqs))] {
-			heard[ref] = r.InitialPositions.Seqs[i]
-		}
-		s.GatewayPositions(viewer, s.ended.Load, heard, r.InitialPositions.TellsPending, func(w entity.InitialPositions) {
-			respond(&clusterpb.ReadResult{Positions: positionsToProto(w.Positions), More: w.More})
+		s.readInitialPositions(viewer, r.InitialPositions, func(w entity.InitialPositions) {
+			respond(&clusterpb.ReadResult{Positions: positionsToProto(w.Positions), More: w.More, Elsewhere: subscriptionsToProto(w.Elsewhere)})
 		})
 	case *clusterpb.Read_Events:
-		s.Replay(viewer, s.ended.Load, entity.RefFromProto(r.Events.Log), r.Events.After, int(r.Events.Limit), func(page entity.Page) {
+		ownSet{s.group}.events(viewer, s.ended.Load, entity.RefFromProto(r.Events.Log), r.Events.After, int(r.Events.Limit), func(page entity.Page) {
 			respond(pageToProto(page))
 		})
 	default:
@@ -91,8 +95,38 @@ func (s *subscription) read(r *clusterpb.Read) {
 	}
 }
 
+func (s *subscription) readInitialPositions(viewer entity.Caller, req *clusterpb.ReadInitialPositions, done func(entity.InitialPositions)) {
+	heard := map[entity.Ref]uint64{}
+	for i, ref := range refsFromProto(req.Logs)[:min(len(req.Logs), len(req.Seqs))] {
+		heard[ref] = req.Seqs[i]
+	}
+	if req.Continued {
+		ownSet{s.group}.subscribedPositions(viewer, s.ended.Load, subscriptionsFromProto(req.Subscriptions), heard, done)
+	} else {
+		s.GatewayPositions(viewer, s.ended.Load, heard, req.TellsPending, done)
+	}
+}
+
+// readForNode starts a read that gateways may not make, because it bypasses access control.
+func (s *subscription) readForNode(r *clusterpb.Read, respond func(*clusterpb.ReadResult)) {
+	if rows := r.GetRows(); rows != nil {
+		s.spawn(func() { respond(s.readRows(rows)) })
+		return
+	}
+	asks := r.GetAsks()
+	s.AnswerBatch(host.AskBatch{Shards: shardsFromProto(asks.Shards), Tenant: entity.Tenant(asks.Tenant), Request: asks.Asks}, func(reply []byte, r entity.Result) {
+		out := &pb.PeerOutcome{Reply: reply}
+		_ = encodeResult(out, r) // Only encoding r.Reply could fail, and it is nil.
+		respond(&clusterpb.ReadResult{Query: out})
+	})
+}
+
 func (s *subscription) readQuery(data []byte, respond func(*clusterpb.ReadResult)) {
-	call, refused := s.decodeGatewayCall(data)
+	decode := s.decodeGatewayCall
+	if s.gateway.isNode {
+		decode = nodeCallDecoder(s.Registry)
+	}
+	call, refused := decode(data)
 	if refused == nil && !call.Method.ReadOnly() {
 		refused = errInvalidPeerRequest
 	}
@@ -101,7 +135,7 @@ func (s *subscription) readQuery(data []byte, respond func(*clusterpb.ReadResult
 		return
 	}
 	call.Canceled = s.ended.Load
-	s.SubmitLocal(call, func(r entity.Result) {
+	ownSet{s.group}.query(call, func(r entity.Result) {
 		result := &clusterpb.ReadResult{Query: &pb.PeerOutcome{}}
 		if encodeResult(result.Query, r) != nil {
 			result = &clusterpb.ReadResult{Error: entity.ErrInternal.Proto()}
@@ -116,6 +150,20 @@ func refsFromProto(all []*pb.PeerRef) []entity.Ref {
 		refs[i] = entity.RefFromProto(ref)
 	}
 	return refs
+}
+
+func subscriptionsToProto(all []entity.Subscription) (encoded []*clusterpb.Subscription) {
+	for _, f := range all {
+		encoded = append(encoded, &clusterpb.Subscription{Log: f.Ref.Proto(), JoinSeq: f.JoinSeq})
+	}
+	return encoded
+}
+
+func subscriptionsFromProto(encoded []*clusterpb.Subscription) (all []entity.Subscription) {
+	for _, f := range encoded {
+		all = append(all, entity.Subscription{Ref: entity.RefFromProto(f.Log), JoinSeq: f.JoinSeq})
+	}
+	return all
 }
 
 func pageToProto(page entity.Page) *clusterpb.ReadResult {
@@ -135,7 +183,7 @@ func positionsToProto(all []entity.Position) []*clusterpb.Position {
 	for i, p := range all {
 		encoded[i] = &clusterpb.Position{
 			Log: p.Ref.Proto(), Head: p.Head, Floor: p.Floor, Epoch: p.Epoch, Ended: p.Ended, Revision: p.Revision,
-			PushToMembers: p.PushToMembers, Since: p.Since, JoinSeq: p.JoinSeq, Error: p.Err.Proto(),
+			PushToMembers: p.PushToMembers, Since: p.Since, JoinSeq: p.JoinSeq, At: p.At, Error: p.Err.Proto(),
 		}
 		if room := p.RoomAccess; room != nil {
 			encoded[i].RoomAccess = &clusterpb.RoomAccess{Capacity: uint32(room.Capacity), Blocked: room.Blocked}
@@ -149,7 +197,7 @@ func positionsFromProto(encoded []*clusterpb.Position) []entity.Position {
 	for i, p := range encoded {
 		all[i] = entity.Position{
 			Ref: entity.RefFromProto(p.Log), Head: p.Head, Floor: p.Floor, Epoch: p.Epoch, Ended: p.Ended, Revision: p.Revision,
-			PushToMembers: p.PushToMembers, Since: p.Since, JoinSeq: p.JoinSeq, Err: entity.ErrorFromProto(p.Error),
+			PushToMembers: p.PushToMembers, Since: p.Since, JoinSeq: p.JoinSeq, At: p.At, Err: entity.ErrorFromProto(p.Error),
 		}
 		if room := p.RoomAccess; room != nil {
 			all[i].RoomAccess = &entity.RoomAccess{Capacity: int(room.Capacity), Blocked: room.Blocked}

@@ -29,6 +29,7 @@ type subscription struct {
 	index          uint64                            // the last entry that was published; zero until the first
 	revision       uint64                            // of the last published entry that wrote anything
 	unsent         []*pb.PeerOutcome                 // of the entries since the last commit
+	sets           []byte                            // for the next commit; see Commit.sets
 	progressDue    bool                              // sendProgress is scheduled
 	tenants        map[entity.Tenant]*tenancy.Tenant // as last sent
 	tenantsVersion uint64
@@ -56,8 +57,11 @@ func (s *subscription) goLive() error {
 	if err := s.replay(); err != nil {
 		return err
 	}
+	if s.publishedMembership.Shards.First != s.gateway.set || s.Ownership().Set != s.gateway.set {
+		return errWrongSet
+	}
 	s.mu.Lock()
-	s.index, s.revision = s.router.seen.Load(), s.Published(entity.Ref{})
+	s.index, s.revision, s.sets = s.router.seen.Load(), ownSet{s.group}.published(), s.publishedMembership.setsOnly()
 	s.sendCommit()
 	s.mu.Unlock()
 	s.feeds.add(s)
@@ -74,6 +78,9 @@ func (s *subscription) end() {
 
 // publish sends the gateway's part of an entry. Entries must arrive in order, without gaps.
 func (s *subscription) publish(index uint64, e *entry) {
+	if s.Ownership().Set != s.gateway.set { // This node has moved to a new set, which closes the stream.
+		return
+	}
 	var outcomes []*pb.PeerOutcome
 	urgent := false
 	for i, encoded := range e.outcomes {
@@ -87,8 +94,11 @@ func (s *subscription) publish(index uint64, e *entry) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.index, s.revision, s.unsent = index, max(s.revision, e.results.Revision), append(s.unsent, outcomes...)
+	if e.membership != nil {
+		s.sets = e.membership.setsOnly()
+	}
 	switch {
-	case urgent:
+	case urgent, s.sets != nil:
 		s.sendCommit()
 	case !s.progressDue:
 		s.progressDue = true
@@ -107,8 +117,8 @@ func (s *subscription) sendProgress() {
 
 // sendCommit queues a commit for the current index, with the unsent outcomes. The caller must hold s.mu.
 func (s *subscription) sendCommit() {
-	commit := &clusterpb.Commit{Index: s.index, Revision: s.revision, Outcomes: s.unsent}
-	if s.unsent = nil; !s.ended.Load() {
+	commit := &clusterpb.Commit{Index: s.index, Revision: s.revision, Outcomes: s.unsent, Sets: s.sets}
+	if s.unsent, s.sets = nil, nil; !s.ended.Load() {
 		s.out.put(&clusterpb.Message{Kind: &clusterpb.Message_Commit{Commit: commit}})
 	}
 }
@@ -132,13 +142,13 @@ func gatewayOutcome(from *pb.PeerOutcome, own bool, events []*entity.Event) *pb.
 // filter returns copies of the events that can concern the gateway, with only its users as their audience.
 func (s *subscription) filter(events []*entity.Event) (kept []*entity.Event) {
 	for _, e := range events {
-		if e.Audience == nil {
-			continue
+		var audience entity.Audience
+		if e.Audience != nil {
+			audience = entity.Audience{Users: s.gateway.presence.online(e.Ref.Tenant, e.Audience.Users), Subscribers: e.Audience.Subscribers}
 		}
-		users := s.gateway.presence.online(e.Ref.Tenant, e.Audience.Users)
-		if users != nil || s.Sessions.ReachesBeyondAudience(e) {
+		if audience.Users != nil || e.Audience != nil && s.Sessions.ReachesBeyondAudience(e) || s.gateway.isNode && s.Sessions.ConcernsAllNodes(e) {
 			narrowed := *e
-			narrowed.Audience = &entity.Audience{Users: users, Subscribers: e.Audience.Subscribers}
+			narrowed.Audience = new(audience)
 			kept = append(kept, &narrowed)
 		}
 	}
@@ -163,7 +173,7 @@ func (s *subscription) refreshTenants() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	version := s.Served.Version()
-	if version == s.tenantsVersion || s.ended.Load() {
+	if version == s.tenantsVersion || s.ended.Load() || s.gateway.isNode {
 		return
 	}
 	update, sent := &clusterpb.Tenants{}, map[entity.Tenant]*tenancy.Tenant{}

@@ -35,6 +35,10 @@ type group struct {
 	machine    stateMachine
 	router     router
 	commitWait prometheus.Histogram
+	sets       *setRouter
+
+	publishedMembership *membership                  // as of the last published entry; owned by the publisher goroutine
+	tellReceiver        atomic.Pointer[tellReceiver] // nil unless this node runs the entities
 
 	toPublisher chan publishJob
 	waitingJobs atomic.Int64  // publish jobs waiting for an entry to be applied
@@ -114,6 +118,8 @@ func (n *Node) openMember(c *identity, cfg host.Config) error {
 	}
 	if err = g.numberTenants(cfg.RetentionHashes()); err == nil {
 		g.machine.mu.Lock()
+		shards := g.machine.membership.Load().Shards
+		cfg.InitialOwnership = host.Ownership{Map: entity.ShardMap(0).With(shards), Set: shards.First}
 		if n.Reader, err = host.Open(cfg); err == nil {
 			g.serve()
 		}
@@ -144,7 +150,7 @@ func (n *Node) startGroup(c *identity, found func(addr string) error) (g *group,
 		return nil, errors.Join(err, listener.Close(), g.logStore.Close())
 	}
 	g.listener = newPeerListener(listener, g.roleOf)
-	g.server = g.newServer()
+	g.server, g.sets = g.newServer(), g.newSetRouter()
 	g.updateHeartbeat()
 	n.group.Store(g)
 	n.DB.CountFsyncsOf(g.logStore)
@@ -172,14 +178,14 @@ func (g *group) startMember(found func(addr string) error) (err error) {
 		return err
 	}
 	g.router.id, g.commitWait = newID(), newCommitWait()
-	g.machine.db, g.machine.router, g.machine.applied = g.DB, g.router.id, g.applied
+	g.machine.db, g.machine.id, g.machine.router, g.machine.applied = g.DB, g.identity.ID, g.router.id, g.applied
 	g.machine.signOuts.signedOut = g.Sessions.SignedOutDevices
 	g.machine.membership.Store(r)
 	g.peers.Store(&map[uint64]*peer{})
 	g.ctx, g.cancel = context.WithCancel(context.Background())
 	g.member, err = raft.Start(raft.Config{
 		ID: g.identity.ID, Log: g.entries, Machine: &g.machine, Applied: applied, Voters: r.ids(true), Learners: r.ids(false), Send: g.send, Fail: g.fail,
-		Mutant: selectedMutant(),
+		Group: g.machine.Group(), Mutant: selectedMutant(),
 		Changed: func() {
 			select {
 			case g.changed <- struct{}{}:
@@ -199,6 +205,9 @@ func (g *group) serve() {
 	_, applied, _ := readMembership(g.DB, g.identity.Cluster) // These rows were validated at startup.
 	c := &publisher{deliver: g.deliver, router: &g.router, index: applied.Index}
 	g.router.seen.Store(applied.Index)
+	g.sets.publishMu.Lock()
+	g.publishMembership(g.machine.membership.Load(), 0)
+	g.sets.publishMu.Unlock()
 	g.spawn(func() {
 		for {
 			select {
@@ -215,8 +224,21 @@ func (g *group) serve() {
 // deliver publishes an entry to the subscribed gateways and the local sessions.
 func (g *group) deliver(index uint64, e *entry) {
 	g.feeds.each(func(s *subscription) { s.publish(index, e) })
-	g.Replica.Publish(&e.results)
+	g.sets.publishMu.Lock()
+	defer g.sets.publishMu.Unlock()
+	if g.Replica.Publish(&e.results); e.membership != nil {
+		g.publishMembership(e.membership, index)
+	}
 }
+
+// publishMembership routes calls by the membership as of a log index. See setRouter.followSplits.
+func (g *group) publishMembership(r *membership, index uint64) {
+	g.publishedMembership = r
+	g.sets.followSplits(r.Shards.First, r.Sets, index)
+}
+
+// setID returns the ID of this node's replica set.
+func (g *group) setID() uint16 { return g.machine.membership.Load().Shards.First }
 
 func (g *group) begin() {
 	g.lastContact.Store(int64(time.Since(g.started)))
@@ -228,6 +250,13 @@ func (g *group) applied(index uint64, e *entry) {
 	if e.membership != nil {
 		g.syncPeers(e.membership)
 		g.listener.closeOutdated()
+		switch before, after := e.replaced, e.membership; {
+		case before.Shards != after.Shards:
+			g.splitApplied(before.Shards, after.Shards)
+		case before.Split != nil && after.Split == nil:
+			g.Log.Info("split finished", "shards", after.Shards.String())
+			g.spawn(g.OnShardsDeleted)
+		}
 	}
 	if e.compare != nil {
 		g.startChecksum(index, e.compare)
@@ -326,6 +355,9 @@ func (n *Node) PurgeLog(ctx context.Context, must bool) error {
 		return nil
 	}
 	through := g.member.Status().Applied.Index
+	if g.machine.membership.Load().Split != nil {
+		return errors.New("an unfinished split still needs the Raft log")
+	}
 	for end := time.Now().Add(cmp.Or(n.Settings.PurgeWait, purgeWait)); g.appliedByAll() < through && time.Now().Before(end) && sleep(ctx, heartbeatInterval); {
 	}
 	if g.appliedByAll() < through && !must {

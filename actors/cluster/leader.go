@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"kith/actors/cluster/clusterpb"
@@ -46,26 +47,48 @@ func (g *group) runRoles(ctx context.Context) {
 	}
 }
 
-// term holds the state of one Raft term in which this node is the leader.
+// term holds the state of one Raft term in which this node is the leader. A split replaces it within
+// the same Raft term.
 type term struct {
 	*group
 	number   uint64
+	shards   entity.ShardRange
 	ctx      context.Context
+	stop     context.CancelFunc
 	proposer *proposer
+
+	splitRequest atomic.Pointer[splitRequest]
 }
 
 // lead runs the entities on this node until ctx is done.
 func (g *group) lead(ctx context.Context, number uint64) {
-	r := &proposer{registry: g.Registry, propose: func(e *entry) error { return g.propose(number, e) }, signal: g.signal, signOuts: &g.machine.signOuts}
-	t, runner := &term{group: g, number: number, ctx: ctx, proposer: r}, g.standalone.Load()
-	if runner != nil {
-		runner.Replicate(r)
-	} else {
-		var err error
-		if runner, err = g.Lead(r, g.commitFailed); err != nil {
+	for ctx.Err() == nil {
+		t := &term{group: g, number: number, shards: g.Owned()}
+		t.ctx, t.stop = context.WithCancel(ctx)
+		err := g.runEntities(t)
+		if t.stop(); err != nil {
 			g.commitFailed(err)
 			return
 		}
+		t.commitRequestedSplit()
+		if s := g.member.Status(); !s.Leading || s.Term != number {
+			return
+		}
+	}
+}
+
+// runEntities runs a host until t.ctx is done.
+func (g *group) runEntities(t *term) (err error) {
+	r := &proposer{registry: g.Registry, propose: func(e *entry) error { return g.propose(t.number, e) }, signal: g.signal, signOuts: &g.machine.signOuts}
+	ctx, runner := t.ctx, g.standalone.Load()
+	if t.proposer = r; runner != nil {
+		runner.Replicate(r)
+	} else {
+		if runner, err = g.Lead(&tellLog{proposer: r, term: t, links: map[uint16]*tellLink{}}, g.commitFailed); err != nil {
+			return err
+		}
+		g.tellReceiver.Store(&tellReceiver{ctx: ctx, registry: g.Registry, run: runner.RunTell}) // OnLead may wait for tells in both directions.
+		defer g.tellReceiver.Store(nil)
 		g.OnLead(ctx, runner)
 	}
 	r.runner = runner
@@ -81,6 +104,7 @@ func (g *group) lead(ctx context.Context, number uint64) {
 	g.host.Store(nil)
 	runner.Abandon()
 	g.OnStepDown()
+	return nil
 }
 
 func (n *Node) commitFailed(err error) {
@@ -126,8 +150,8 @@ func (s service) Commands(stream clusterpb.Cluster_CommandsServer) error {
 	ctx, cancel := context.WithCancel(t.ctx)
 	defer cancel()
 	fromGateway := senderOf(stream.Context()).role == roleGateway
-	if !fromGateway {
-		defer context.AfterFunc(s.sendingPeer(stream.Context()).ctx, cancel)()
+	if p := s.peer(numberField(stream.Context(), fromField)); p != nil && !fromGateway {
+		defer context.AfterFunc(p.ctx, cancel)()
 	}
 	in := t.proposer.takeOver(first.Router, cancel)
 	for in == nil && stream.Context().Err() == nil && sleep(ctx, time.Millisecond) {
@@ -157,7 +181,7 @@ func (s service) Commands(stream clusterpb.Cluster_CommandsServer) error {
 func (g *group) follow(ctx context.Context, s raft.Status) {
 	for ctx.Err() == nil {
 		if p := g.peer(s.Leader); p != nil {
-			sendCommands(ctx, g.transport.client(p.address()), s.Term, &g.router, g.attach)
+			sendCommands(withSet(ctx, g.setID()), g.transport.client(p.address()), s.Term, &g.router, g.attach)
 		}
 		sleep(ctx, pollInterval) // A new leader may not be accepting streams yet.
 	}

@@ -75,7 +75,7 @@ func (r *proposer) takeOver(router uint64, end func()) *callStream {
 	case earlier != nil && earlier.open > 0:
 		return nil
 	}
-	r.streams[router] = &callStream{end: end, decode: r.decodeNodeCall}
+	r.streams[router] = &callStream{end: end, decode: nodeCallDecoder(r.registry)}
 	return r.streams[router]
 }
 
@@ -102,10 +102,13 @@ func (r *proposer) submit(in *callStream, router uint64, c *clusterpb.Command) {
 	}
 }
 
-func (r *proposer) decodeNodeCall(data []byte) (*entity.Call, *entity.Error) {
-	call, err := r.registry.UnmarshalCall(data)
-	if err != nil {
-		return nil, errLeaderNotUpgraded
+// nodeCallDecoder returns the decoder for the calls of other nodes, which are trusted.
+func nodeCallDecoder(registry *entity.Registry) func([]byte) (*entity.Call, *entity.Error) {
+	return func(data []byte) (*entity.Call, *entity.Error) {
+		call, err := registry.UnmarshalCall(data)
+		if err != nil {
+			return nil, errLeaderNotUpgraded
+		}
+		return call, nil
 	}
-	return call, nil
 }

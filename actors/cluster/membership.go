@@ -11,7 +11,7 @@ import (
 	"kith/actors/entity"
 )
 
-// membership lists the members of a cluster. It is one row of the store, which a log entry replaces
+// membership lists the members of a replica set. It is one row of the store, which a log entry replaces
 // as a whole.
 type membership struct {
 	Cluster     uint64             `json:"cluster"`            // the store's incarnation; a restored store no longer matches
@@ -22,6 +22,11 @@ type membership struct {
 	Removed     []uint64           `json:"removed,omitempty"` // IDs of the last maxRemoved removed members
 	Invitations []invitationRecord `json:"invitations,omitempty"`
 	GatewayKeys []gatewayKey       `json:"gateway_keys,omitempty"`
+
+	Shards entity.ShardRange `json:"shards"`
+	Sets   []setRecord       `json:"sets,omitempty"`  // all sets, as far as this one knows; nil before the first split
+	Split  *splitRecord      `json:"split,omitempty"` // set while a split is unfinished
+	Moved  []uint64          `json:"moved,omitempty"` // IDs of the former members that a split put into another set
 }
 
 // member describes one node. Its ID is tied to the data directory: a node that restarts with an empty
@@ -41,7 +46,7 @@ type invitationRecord struct {
 }
 
 const (
-	// maxMembers limits the cluster size, because the leader sends every entry to every member.
+	// maxMembers limits the size of a replica set, because the leader sends every entry to every member.
 	maxMembers = 16
 	// maxRemoved is the number of removed members that are remembered, so that they can be notified if
 	// they reconnect. Raft simply ignores members removed earlier.
@@ -80,9 +85,27 @@ func (r *membership) text() []byte {
 	return text
 }
 
+// setsOnly returns the text of a membership that has only r.Sets, or nil if there is one set.
+func (r *membership) setsOnly() []byte {
+	if r.Sets == nil {
+		return nil
+	}
+	return (&membership{Sets: r.Sets}).text()
+}
+
+// inOtherSet returns the node with a name in another replica set, and that set's ID. The node is nil if there is none.
+func (r *membership) inOtherSet(name string) (*member, uint16) {
+	for _, s := range r.Sets {
+		if i := slices.IndexFunc(s.Members, func(m member) bool { return m.Name == name }); i >= 0 && s.Shards != r.Shards {
+			return &s.Members[i], s.Shards.First
+		}
+	}
+	return nil, 0
+}
+
 func (r *membership) clone() *membership {
 	next := *r
-	next.Members, next.Removed = slices.Clone(r.Members), slices.Clone(r.Removed)
+	next.Members, next.Removed, next.Moved = slices.Clone(r.Members), slices.Clone(r.Removed), slices.Clone(r.Moved)
 	next.Invitations, next.GatewayKeys = slices.Clone(r.Invitations), slices.Clone(r.GatewayKeys)
 	return &next
 }
@@ -133,6 +156,6 @@ func decodeMembership(text []byte) (*membership, error) {
 	if len(text) == 0 {
 		return nil, nil
 	}
-	r := &membership{}
+	r := &membership{Shards: entity.AllShards}
 	return r, json.Unmarshal(text, r)
 }

@@ -53,13 +53,13 @@ func (n *Node) InviteGateway(listen string) (text, id string, err error) {
 		i.addrs = append(i.addrs, *p.addr.Load())
 	}
 	pin := pinOf(ed25519.NewKeyFromSeed(i.secret))
-	id, err = n.rpcs.addGatewayKey(gatewayKey{Pin: pin[:], Created: n.Now().UTC()})
+	id, err = n.rpcs.addGatewayKey(0, gatewayKey{Pin: pin[:], Created: n.Now().UTC()})
 	return gatewayInvitation.format(i), id, err
 }
 
 // RevokeGatewayInvitation disconnects the gateways that use an invitation, and rejects them from now on.
 func (n *Node) RevokeGatewayInvitation(id string) error {
-	_, err := n.rpcs.revokeGatewayKey(id)
+	_, err := n.rpcs.revokeGatewayKey(0, id)
 	return err
 }
 
@@ -91,7 +91,9 @@ func (t *term) revokeGatewayKey(id string) (none struct{}, err error) {
 // that the gateway's users stay online while it reconnects.
 type gatewayPeer struct {
 	reporter
-	id     uint64 // also the ID of its router
+	id     uint64 // of its router
+	set    uint16 // the replica set that it takes this node to be in
+	isNode bool   // it is a node of another replica set
 	pin    keyPin
 	feed   atomic.Pointer[feedStream] // the latest stream
 	ctx    context.Context            // canceled when the gateway is dropped
@@ -112,7 +114,8 @@ func (s *gatewayPeers) all() []*gatewayPeer {
 
 // sendingGateway returns the gateway that makes a call, and adds it if it is new.
 func (g *group) sendingGateway(ctx context.Context) (*gatewayPeer, error) {
-	s, id, pin := &g.gateways, numberField(ctx, fromField), senderOf(ctx).pin
+	s, id, pin := &g.gateways, numberField(ctx, routerField), senderOf(ctx).pin
+	isNode := senderOf(ctx).role == roleNode
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch known := s.byID[id]; {
@@ -120,12 +123,12 @@ func (g *group) sendingGateway(ctx context.Context) (*gatewayPeer, error) {
 		return nil, errInvalidPeerRequest
 	case known != nil:
 		return known, nil
-	case len(s.byID) >= maxGateways:
+	case !isNode && len(s.byID) >= maxGateways+len(g.sets.clientLinks()):
 		return nil, errTooManyGateways.With(maxGateways)
 	case s.byID == nil:
 		s.byID = map[uint64]*gatewayPeer{}
 	}
-	p := &gatewayPeer{id: id, pin: pin}
+	p := &gatewayPeer{id: id, pin: pin, set: setOf(ctx), isNode: isNode}
 	p.since = time.Now()
 	p.ctx, p.cancel = context.WithCancel(g.ctx)
 	s.byID[id] = p
@@ -144,7 +147,7 @@ func (g *group) dropSilentGateways() {
 		g.gateways.mu.Unlock()
 		p.cancel()
 		g.clearPresence(&p.reporter)
-		if h := p.lastHeartbeat.Load(); h != nil {
+		if h := p.lastHeartbeat.Load(); h != nil && !p.isNode && p.set == g.setID() {
 			g.Log.Info("gateway disconnected", "gateway", h.Name)
 		}
 	}
@@ -202,14 +205,14 @@ func (g *group) addGatewayStatus(s *Status) {
 	}
 	connections, capacity, outdated, fewSeeds := 0, 0, false, false
 	for _, p := range g.gateways.all() {
-		if !p.alive() {
+		if !p.alive() || p.isNode || p.set != r.Shards.First {
 			continue
 		}
 		h := p.lastHeartbeat.Load()
 		s.Gateways = append(s.Gateways, GatewayStatus{h.Name, gatewayKey{Pin: p.pin[:]}.id(), h.Ready, h.Feed, h.Connections, h.Capacity, h.Version})
 		connections, capacity, outdated = connections+h.Connections, capacity+h.Capacity, outdated || h.Contract < entity.Contract
 		unknown := slices.DeleteFunc(slices.Clone(r.Members), func(m member) bool { return slices.Contains(h.Seeds, m.Addr) })
-		fewSeeds = fewSeeds || len(unknown) > len(r.Members)/2
+		fewSeeds = fewSeeds || r.Sets == nil && len(unknown) > len(r.Members)/2
 	}
 	slices.SortFunc(s.Gateways, func(a, b GatewayStatus) int { return cmp.Compare(a.Name, b.Name) })
 	if connections*100 > capacity*gatewayWarningPercent {

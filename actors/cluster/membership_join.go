@@ -117,7 +117,7 @@ func (n *Node) bootstrap(listen string, key []byte, replaces uint64) (err error)
 // bootstrapStore marks db as the initial snapshot of a one-node Raft group.
 func bootstrapStore(db *storage.DB, first member, replaces uint64) error {
 	first.Voter = true
-	r := &membership{Cluster: db.Incarnation(), Replaces: replaces, Contract: entity.Contract, Members: []member{first}}
+	r := &membership{Cluster: db.Incarnation(), Replaces: replaces, Contract: entity.Contract, Members: []member{first}, Shards: entity.AllShards}
 	return db.Commit([]entity.Write{entity.ClusterRow(membershipRow, r.text()), appliedWrite(raft.First)})
 }
 

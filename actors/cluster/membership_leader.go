@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"crypto/sha256"
+	"errors"
 	"slices"
 	"time"
 
@@ -19,7 +20,7 @@ func (t *term) manageMembers() {
 		if t.heartbeat.Load().Unfit {
 			t.transferLeadership()
 		}
-		if err := t.updateMembership(); err != nil && t.ctx.Err() == nil {
+		if err := errors.Join(t.finishSplit(), t.updateMembership()); err != nil && t.ctx.Err() == nil {
 			t.Log.Warn("failed to update cluster membership", "error", err)
 		}
 		if time.Since(compared) >= compareInterval {
@@ -60,7 +61,7 @@ func (t *term) updateMembership() error {
 		if m.Addr = t.transport.addr; m.ID != t.identity.ID {
 			m.Addr = t.addrOf(m.ID)
 		}
-		if !m.Voter && heartbeat.Ready && heartbeat.HasFiles {
+		if !m.Voter && heartbeat.Ready && heartbeat.HasFiles && !now.isLeaving(m.ID) {
 			fit = append(fit, m)
 		}
 	}
@@ -68,6 +69,7 @@ func (t *term) updateMembership() error {
 		contract = min(contract, h.Contract)
 	}
 	next.Contract, next.Region = max(now.Contract, contract), t.Settings.Region
+	t.copyFromOtherSets(next)
 	// Promote a learner only if an odd number of voters can be reached. Two voters are less available than
 	// one, because losing either loses the quorum.
 	if voters := len(now.ids(true)); voters < t.Settings.Voters && len(fit) > voters%2 {
@@ -125,11 +127,14 @@ func (t *term) admit(a admission) (none struct{}, err error) {
 		next.Invitations[i].UsedBy = a.Id
 	}
 	namesake := next.byName(a.Name)
+	elsewhere, otherSet := next.inOtherSet(a.Name)
 	switch {
 	case next.byID(a.Id) != nil:
 		return none, nil
 	case a.Id == 0 || a.Id>>63 != 0 || !validName.MatchString(a.Name) || checkAddresses(a.Address, "") != nil || slices.Contains(next.Removed, a.Id):
 		return none, errNodeCannotJoin
+	case elsewhere != nil:
+		return none, errNodeInOtherSet.With(a.Name, otherSet)
 	case a.Contract < next.Contract:
 		return none, errNodeVersionTooOld
 	case a.Region != t.Settings.Region:
@@ -153,7 +158,8 @@ func (t *term) admit(a admission) (none struct{}, err error) {
 }
 
 func (g *group) memberByName(name string) (*member, error) {
-	if m := g.machine.membership.Load().byName(name); m != nil {
+	r := g.machine.membership.Load()
+	if m := r.byName(name); m != nil && !r.isLeaving(m.ID) {
 		return m, nil
 	}
 	return nil, errNodeNotFound.With(name)

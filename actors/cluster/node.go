@@ -24,7 +24,7 @@ type Config struct {
 	Folders  Folders
 	DB       *storage.DB
 	Version  string
-	Sessions Sessions
+	Sessions NodeSessions
 
 	// The next six callbacks are called only in a cluster, and only after Begin.
 
@@ -47,6 +47,8 @@ type Config struct {
 	// OnReconnect is called when this node may have missed updates from its peers, such as after a stream
 	// reconnects or leader contact is restored.
 	OnReconnect func()
+	// OnShardsDeleted is called in a new goroutine when a split has deleted the other set's rows.
+	OnShardsDeleted func()
 	// Fail is called when the node must shut down. If the error is ErrBehind, the caller should restart
 	// the node.
 	Fail func(error)
@@ -93,7 +95,7 @@ func (n *Node) Open(cfg host.Config) (err error) {
 	if cfg.Clock == nil {
 		cfg.Clock = host.SystemClock()
 	}
-	n.clock = cfg.Clock
+	n.clock, cfg.OtherSets = cfg.Clock, otherSets{n}
 	c, err := n.ownIdentity()
 	if err != nil {
 		return err
@@ -167,7 +169,7 @@ func (n *Node) SharedKey(purpose string) []byte {
 // Submit runs a call and passes its result to done once the result is durable. done must not block.
 // Queries are linearizable: they see every write that any node has acknowledged.
 func (n *Node) Submit(call *entity.Call, done func(entity.Result)) {
-	if n.standalone.Load() != nil || !call.Method.ReadOnly() {
+	if n.standalone.Load() != nil || !call.Method.ReadOnly() || n.Sharded() { // With several sets, every query is linearizable.
 		n.SubmitLocal(call, done)
 		return
 	}
@@ -188,18 +190,13 @@ func (n *Node) SubmitLocal(call *entity.Call, done func(entity.Result)) {
 		h.Submit(call, done)
 		return
 	}
-	g := n.group.Load()
-	var refused *entity.Error
-	switch {
+	switch g := n.group.Load(); {
 	case call.Method.Since > g.machine.membership.Load().Contract:
-		refused = errClusterNotUpgraded.With(call.Method.Name)
-	case call.Method.ReadOnly():
-		n.Query(call, g.guard(call, done))
+		done(entity.Result{Err: errClusterNotUpgraded.With(call.Method.Name)})
+	case g.isolated.Load() && n.Sharded(): // The node may have missed the caller's sign-out.
+		failUnreachable(call, done)
 	default:
-		refused = g.router.submit(call, done)
-	}
-	if refused != nil {
-		done(entity.Result{Err: refused})
+		g.sets.Submit(call, done)
 	}
 }
 
@@ -270,7 +267,7 @@ func (n *Node) Stop(ctx context.Context) (err error) {
 		return n.standalone.Load().Stop(ctx)
 	}
 	for !g.failed.Load() && sleep(ctx, pollInterval) {
-		if open, _, _ := g.router.state(); open == 0 && !n.Answering() {
+		if open, _, _ := g.router.state(); open+g.sets.openCommands() == 0 && !n.Answering() {
 			break
 		}
 	}

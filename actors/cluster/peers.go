@@ -20,7 +20,7 @@ type peer struct {
 	id       uint64
 	addr     atomic.Pointer[string]
 	listed   atomic.Pointer[string] // address in the latest membership; nil if never listed
-	messages *sendQueue[*raft.Message]
+	messages *sendQueue[raftMessage]
 	gossip   messageQueue
 	ctx      context.Context // canceled when the peer is removed
 	remove   context.CancelFunc
@@ -62,7 +62,7 @@ func (g *group) ensurePeer(id uint64, addr string) *peer {
 	if p := g.peer(id); p != nil {
 		return p
 	}
-	p := &peer{id: id, messages: newSendQueue[*raft.Message](maxWaitingBytes), gossip: newMessageQueue(maxWaitingBytes)}
+	p := &peer{id: id, messages: newSendQueue[raftMessage](maxWaitingBytes), gossip: newMessageQueue(maxWaitingBytes)}
 	p.since = time.Now()
 	p.addr.Store(&addr)
 	p.ctx, p.remove = context.WithCancel(g.ctx)
@@ -94,7 +94,7 @@ func (g *group) syncPeers(r *membership) {
 	g.peersMu.Lock()
 	defer g.peersMu.Unlock()
 	all := maps.Clone(*g.peers.Load())
-	for _, id := range r.Removed {
+	for _, id := range slices.Concat(r.Removed, r.Moved) {
 		if p := all[id]; p != nil {
 			delete(all, id)
 			p.remove()
@@ -129,20 +129,26 @@ func (g *group) rediscover(p *peer) {
 	}
 }
 
+// raftMessage is a message of one replica set. A stream can carry those of two sets, if both of its nodes move.
+type raftMessage struct {
+	*raft.Message
+	set uint64
+}
+
 // send implements raft.Config.Send.
-func (g *group) send(m *raft.Message) {
+func (g *group) send(set uint64, m *raft.Message) {
 	if p := g.peer(m.GetTo()); p != nil {
 		const overhead = 128
 		bytes := overhead
 		for _, e := range m.Entries {
 			bytes += len(e.Data)
 		}
-		p.messages.add(m, bytes)
+		p.messages.add(raftMessage{m, set}, bytes)
 	}
 }
 
 func (g *group) sendMessages(ctx context.Context, end context.CancelCauseFunc, p *peer) {
-	stream, err := g.transport.client(p.address()).Raft(ctx)
+	stream, err := g.transport.client(p.address()).Raft(withSet(ctx, g.setID()))
 	if err == nil {
 		err = awaitAccepted(stream, &clusterpb.Empty{}, connectTimeout, end)
 	}
@@ -151,18 +157,20 @@ func (g *group) sendMessages(ctx context.Context, end context.CancelCauseFunc, p
 			g.Log.Info("node is reachable again", "node", g.nameOf(p.id))
 		}
 		p.messages.reset(true)
-		err = p.messages.drain(ctx, func(all []*raft.Message) (err error) {
+		err = p.messages.drain(ctx, func(all []raftMessage) (err error) {
 			for i := 0; i < len(all) && err == nil; i++ {
 				var data []byte
-				if data, err = proto.Marshal(all[i]); err == nil {
-					err = stream.Send(&clusterpb.Chunk{Data: data})
+				if data, err = proto.Marshal(all[i].Message); err == nil {
+					err = stream.Send(&clusterpb.RaftMessage{Data: data, Set: all[i].set})
 				}
 			}
 			return err
 		})
 	}
 	switch g.member.Unreachable(p.id); {
-	case p.ctx.Err() != nil:
+	case p.ctx.Err() != nil, g.machine.membership.Load().isLeaving(p.id):
+	case errors.Is(err, errNodeMoved): // This node missed its split, so it needs a snapshot from the new set.
+		g.fail(ErrBehind)
 	case errors.Is(err, errNodeRemoved):
 		g.fail(ErrRemoved)
 	case errors.Is(err, errPeerRecovered):
@@ -179,12 +187,12 @@ func (s service) Raft(stream clusterpb.Cluster_RaftServer) error {
 		return err
 	}
 	return s.serveUntil(p.ctx, func() error {
-		return receiveAll(stream.Recv, func(c *clusterpb.Chunk) error {
+		return receiveAll(stream.Recv, func(c *clusterpb.RaftMessage) error {
 			m := &raft.Message{}
 			if err := proto.Unmarshal(c.Data, m); err != nil || m.GetFrom() != p.id {
 				return errMalformed
 			}
-			s.member.Step(m)
+			s.member.Step(c.Set, m)
 			return nil
 		})
 	})

@@ -6,10 +6,12 @@ import (
 
 	"kith/actors/cluster/clusterpb"
 	"kith/actors/entity"
+	"kith/actors/host"
 )
 
 // Sessions represents the clients connected to a node or a gateway. It is implemented by session.Hub.
 type Sessions interface {
+	host.Listener
 	// WatchPresence registers a non-blocking callback for local presence changes.
 	WatchPresence(moved func(entity.PresenceChange))
 	// LocalPresence returns the current presence of every locally connected user.
@@ -19,13 +21,20 @@ type Sessions interface {
 	ApplyRemotePresence(entity.PresenceChange)
 	// SignalsLost notifies sessions that signals may have been dropped.
 	SignalsLost()
-	// DisconnectAll disconnects all clients so that they reconnect elsewhere.
-	DisconnectAll()
+	// DisconnectUsers disconnects the users of some shards, so that they reconnect elsewhere.
+	DisconnectUsers(entity.ShardRange)
 	// SignedOutDevices returns a predicate matching the devices that an event signs out, or nil if the
 	// event is not a sign-out.
 	SignedOutDevices(*entity.Event) func(device string) bool
 	// ReachesBeyondAudience reports whether an event can concern users who are not in its Audience.Users.
 	ReachesBeyondAudience(*entity.Event) bool
+}
+
+// NodeSessions represents the clients and services of a node that receive events.
+type NodeSessions interface {
+	Sessions
+	// ConcernsAllNodes reports whether the nodes of other replica sets need an event even without a session.
+	ConcernsAllNodes(*entity.Event) bool
 }
 
 // broadcast queues a gossip message for every peer.
@@ -38,7 +47,7 @@ func (g *group) broadcast(m *clusterpb.Message) {
 // sendGossip opens a gossip stream to p and sends the full local presence, followed by queued messages.
 // sendMessages logs connection failures, so errors are ignored here.
 func (g *group) sendGossip(ctx context.Context, end context.CancelCauseFunc, p *peer) {
-	stream, err := g.transport.client(p.address()).Gossip(ctx)
+	stream, err := g.transport.client(p.address()).Gossip(withSet(ctx, g.setID()))
 	if err != nil || awaitAccepted(stream, &clusterpb.Empty{}, connectTimeout, end) != nil {
 		return
 	}
@@ -120,8 +129,14 @@ func decodeEvents(registry *entity.Registry, encoded [][]byte) (events []*entity
 
 // publishSignals delivers signals to the local sessions and the subscribed gateways, after a log entry.
 func (g *group) publishSignals(after uint64, signals []*entity.Event) {
+	set := g.setID()
 	g.afterEntry(after, func() {
+		if set != g.setID() { // after is an index in the old set's log.
+			return
+		}
 		g.feeds.each(func(s *subscription) { s.signal(signals) })
+		g.sets.publishMu.Lock()
+		defer g.sets.publishMu.Unlock()
 		g.Replica.Signal(signals)
 	})
 }

@@ -31,6 +31,10 @@ type Heartbeat struct {
 	Sum     checksum  `json:"sum"`     // result of the last consistency check
 	Seen    uint64    `json:"seen"`    // highest Applied that the recipient has reported to the sender
 
+	Shards      entity.ShardRange `json:"shards,omitzero"`        // of the sending node's replica set
+	Sets        []setRecord       `json:"sets,omitempty"`         // only to a gateway that expected a node of another set
+	GatewayKeys []gatewayKey      `json:"gateway_keys,omitempty"` // only with Members
+
 	Members []member `json:"members,omitempty"` // only from a node to a gateway
 	Feed    string   `json:"feed,omitempty"`    // only from a gateway: the node that it subscribes to
 	Seeds   []string `json:"seeds,omitempty"`   // only from a gateway: the addresses that it tries at startup
@@ -104,7 +108,7 @@ func (g *group) runHeartbeats(ctx context.Context) {
 		if g.begun.Load() {
 			g.checkLeaderContact()
 		}
-		if time.Since(trimmed) >= trimInterval && !g.copying() {
+		if time.Since(trimmed) >= trimInterval && !g.copying() && g.machine.membership.Load().Split == nil {
 			trimmed = time.Now()
 			g.member.Trim(max(g.appliedByAll(), g.entries.TrimIndex(g.Settings.KeptLogBytes)))
 		}
@@ -122,7 +126,7 @@ func (g *group) updateHeartbeat() {
 	s := g.member.Status()
 	p := &Heartbeat{
 		ID: g.identity.ID, Name: g.Settings.name(), Version: g.Version, Contract: entity.Contract, Leader: s.Leader, Term: s.Term, Applied: s.Applied.Index,
-		DiskLow: g.DB.Low(), Machine: g.clock.Now().UTC(), Sum: g.comparison.own(),
+		DiskLow: g.DB.Low(), Machine: g.clock.Now().UTC(), Sum: g.comparison.own(), Shards: g.machine.membership.Load().Shards,
 	}
 	if g.begun.Load() {
 		indexed, has := g.Indexed()
@@ -234,7 +238,7 @@ func (g *group) checkLeaderContact() {
 	}
 	if g.router.refuse(cut); cut {
 		g.Log.Error("lost contact with the leader; disconnecting clients")
-		g.Sessions.DisconnectAll()
+		g.Sessions.DisconnectUsers(entity.AllShards)
 	} else {
 		g.Log.Info("leader contact restored; serving clients")
 	}

@@ -173,6 +173,7 @@ func (g *group) applyPresence(c entity.PresenceChange) {
 func (g *group) watchLocalPresence() {
 	changed := func(c entity.PresenceChange) {
 		g.broadcast(presenceMessage(c))
+		g.sets.reportPresence(c)
 		if c.Room == 0 || g.localSeats.apply(c) {
 			g.feeds.presenceChanged(c)
 		}

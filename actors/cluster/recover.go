@@ -49,6 +49,9 @@ func confirmAndApplyLog(ctx context.Context, s Settings, f Folders, db *storage.
 	if r == nil {
 		return errors.Join(err, errNoMember)
 	}
+	if r.Sets != nil {
+		return errRecoverSharded
+	}
 	plan, own := Recovery{Name: s.name()}, applied
 	logStore, entries, err := f.openLog(c, log)
 	if errors.Is(err, keyring.ErrUnknownKey) || errors.Is(err, storage.ErrKeyRequired) { // The log is intact, so it must not be discarded.
@@ -75,9 +78,15 @@ func confirmAndApplyLog(ctx context.Context, s Settings, f Folders, db *storage.
 		if err := entries.EntriesAfter(applied, m.Apply); err != nil && !errors.Is(err, ErrBehind) {
 			return err
 		}
+		if r := m.membership.Load(); r != nil && r.Sets != nil {
+			return errRecoverSharded
+		}
 	}
 	return nil
 }
+
+var errRecoverSharded = errors.New("this node has only one replica set's data, and the other sets may depend on writes that it lacks; " +
+	"bring back a majority of its set, or restore the whole cluster from a backup")
 
 var errNoMember = errors.New("this data directory does not belong to a cluster, so there is nothing to recover; start it with kith serve")
 
@@ -86,6 +95,8 @@ var errNoMember = errors.New("this data directory does not belong to a cluster, 
 func recoverWithoutIdentity(db *storage.DB, s Settings, agree func(Recovery) error) error {
 	if r, _, err := readMembership(db, db.Incarnation()); r == nil {
 		return cmp.Or(err, errNoMember)
+	} else if r.Sets != nil {
+		return errRecoverSharded
 	}
 	if err := agree(Recovery{Name: s.name()}); err != nil {
 		return err

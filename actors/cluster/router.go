@@ -108,6 +108,26 @@ func (r *router) claim(e *entry) {
 			decodeReply(&n.Result, o.call.Method, e.outcomes[i])
 		}
 	}
+	r.dropCompleted()
+}
+
+// takeFor removes and returns the pending commands for shards that a split has moved. None of them has run,
+// if the split's entry is the last one published.
+func (r *router) takeFor(shards entity.ShardRange) (moved []pendingCall) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for i, o := range r.open {
+		if o.call != nil && shards.Has(o.call.To.Shard()) {
+			o.sent = false
+			moved, r.open[i] = append(moved, o), pendingCall{}
+		}
+	}
+	r.dropCompleted()
+	return moved
+}
+
+// dropCompleted advances r.open to the oldest pending command. The caller must hold r.mu.
+func (r *router) dropCompleted() {
 	for len(r.open) > 0 && r.open[0].call == nil {
 		r.open, r.first = r.open[1:], r.first+1
 	}

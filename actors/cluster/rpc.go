@@ -93,13 +93,17 @@ func (s service) Invoke(_ context.Context, req *clusterpb.InvokeRequest) (*clust
 
 // invoke runs a procedure on a peer, and decodes the result into response. It gives up after rpcTimeout.
 func (g *group) invoke(ctx context.Context, p *peer, name string, request, response any) error {
+	return g.invokeAt(ctx, p.address(), name, request, response)
+}
+
+func (g *group) invokeAt(ctx context.Context, to address, name string, request, response any) error {
 	ctx, cancel := context.WithTimeout(ctx, rpcTimeout)
 	defer cancel()
 	text, err := json.Marshal(request)
 	if err != nil {
 		return err
 	}
-	reply, err := g.transport.client(p.address()).Invoke(ctx, &clusterpb.InvokeRequest{Procedure: name, Json: text})
+	reply, err := g.transport.client(to).Invoke(ctx, &clusterpb.InvokeRequest{Procedure: name, Json: text})
 	if err != nil {
 		return err
 	}
@@ -124,20 +128,37 @@ func AtNode[Req, Resp any](n *Node, name string, do func(Req) (Resp, error)) fun
 				return a, err
 			}
 		}
+		for _, l := range g.sets.clientLinks() {
+			if l.name() == node {
+				err = g.invokeAt(ctx, address{addr: l.addr}, name, q, &a)
+				return a, err
+			}
+		}
 		return a, errors.New("the node is down or has left the cluster")
 	}
 }
 
-// Broadcast registers an RPC and returns a function that runs do on all peers. The function returns as
-// soon as a quorum has succeeded. This node counts toward the quorum, so the caller must apply the change
-// locally first.
+// Broadcast registers an RPC and returns a function that runs do on all other nodes. The function returns as
+// soon as a quorum of every replica set has succeeded. This node counts toward its quorum, so the caller must
+// apply the change locally first.
 func Broadcast[Req any](n *Node, name string, do func(Req) error) func(Req) error {
 	register(n, name, func(q Req) (struct{}, error) { return struct{}{}, do(q) })
-	return func(q Req) error {
-		if g := n.group.Load(); g != nil {
-			return g.onQuorum(func(p *peer) error { return g.invoke(p.ctx, p, name, q, &struct{}{}) })
+	toPeers := func(q Req) (none struct{}, _ error) {
+		g := n.group.Load()
+		return none, g.onQuorum(func(p *peer) error { return g.invoke(p.ctx, p, name, q, &struct{}{}) })
+	}
+	register(n, name+"_in_set", func(q Req) (none struct{}, _ error) {
+		if err := do(q); err != nil {
+			return none, err
 		}
-		return nil
+		return toPeers(q)
+	})
+	toSet := inAnySet(n, name+"_in_set", toPeers)
+	return func(q Req) (err error) {
+		if n.Clustered() {
+			_, err = eachSet(n.Sets(), func(set uint16) (struct{}, error) { return toSet(set, q) })
+		}
+		return err
 	}
 }
 
@@ -179,8 +200,11 @@ type leaderRPCs struct {
 	lead    func(string) (struct{}, error)
 	compare func(struct{}) (uint64, error)
 
-	addGatewayKey    func(gatewayKey) (string, error)
-	revokeGatewayKey func(string) (struct{}, error)
+	// These take the ID of a replica set.
+	addGatewayKey    func(uint16, gatewayKey) (string, error)
+	revokeGatewayKey func(uint16, string) (struct{}, error)
+	split            func(uint16, []string) ([]entity.ShardRange, error)
+	splitDone        func(uint16, entity.ShardRange) (bool, error)
 
 	replay        func(struct{}) (int, error)
 	clock         func(struct{}) (time.Duration, error)
@@ -199,7 +223,8 @@ func (a *leaderRPCs) register(n *Node) {
 	a.invite, a.admit = inTerm(n, "invite", (*term).invite), inTerm(n, "admit", (*term).admit)
 	a.remove, a.lead = inTerm(n, "remove", (*term).remove), inTerm(n, "lead", (*term).transferLeadershipTo)
 	a.compare = inTerm(n, "compare", (*term).compareAll)
-	a.addGatewayKey, a.revokeGatewayKey = inTerm(n, "add_gateway_key", (*term).addGatewayKey), inTerm(n, "revoke_gateway_key", (*term).revokeGatewayKey)
+	a.addGatewayKey, a.revokeGatewayKey = inTermOfSet(n, "add_gateway_key", (*term).addGatewayKey), inTermOfSet(n, "revoke_gateway_key", (*term).revokeGatewayKey)
+	a.split, a.splitDone = inTermOfSet(n, "split", (*term).split), inTermOfSet(n, "split_done", (*term).splitDone)
 	a.replay = AtLeader(n, "replay", func(h *host.Host, _ struct{}) (int, error) { return h.ReplayDeadLetters() })
 	a.clock = AtLeader(n, "clock", func(h *host.Host, _ struct{}) (time.Duration, error) { return h.AcceptClock(), nil })
 	a.budgetUsage = AtLeader(n, "budgets", func(h *host.Host, t entity.Tenant) ([]host.BudgetUsage, error) { return h.BudgetUsage(t), nil })

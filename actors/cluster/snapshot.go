@@ -22,7 +22,9 @@ const logRetentionAfterSnapshot = time.Minute
 // Snapshot implements clusterpb.ClusterServer.
 func (s service) Snapshot(req *clusterpb.SnapshotRequest, stream clusterpb.Cluster_SnapshotServer) error {
 	g, state := s.group, s.member.Status()
-	switch {
+	switch r, from := g.machine.membership.Load(), numberField(stream.Context(), fromField); {
+	case r.Sets != nil && (r.byID(from) == nil || r.isLeaving(from)):
+		return errWrongSet
 	case state.Leader != g.identity.ID && g.alive(state.Leader): // The leader must retain its log for the receiver, so followers serve snapshots only if there is no leader.
 		return errNoLeader
 	case state.Applied.Index < req.MinIndex || len(g.DB.Damaged()) > 0:

@@ -2,6 +2,8 @@ package cluster
 
 import (
 	"fmt"
+	"slices"
+	"sort"
 	"sync"
 	"sync/atomic"
 
@@ -14,6 +16,7 @@ import (
 // stateMachine applies Raft entries to the store.
 type stateMachine struct {
 	db         *storage.DB
+	id         uint64 // ID of this node
 	router     uint64 // ID of this node's router
 	membership atomic.Pointer[membership]
 	signOuts   signOutLog
@@ -40,7 +43,13 @@ func (m *stateMachine) Apply(from raft.Entry) (err error) {
 			return fmt.Errorf("decode entry %d: %w", from.Index, err)
 		}
 	}
+	if e.membership != nil && e.membership.isLeaving(m.id) {
+		e.membership = e.membership.ofNewSet()
+	}
 	if m.replica != nil {
+		if e.membership != nil {
+			m.replica.UpdateOwnership(e.membership.Shards, true)
+		}
 		m.replica.BeforeApply(&e.results)
 		m.signOuts.record(from.Index, &e.results)
 	}
@@ -56,7 +65,7 @@ func (m *stateMachine) Apply(from raft.Entry) (err error) {
 		m.replica.AfterApply(e.results.Revision)
 	}
 	if e.writes = nil; e.membership != nil {
-		m.membership.Store(e.membership)
+		e.replaced = m.membership.Swap(e.membership)
 	}
 	m.applied(from.Index, e)
 	return nil
@@ -65,13 +74,19 @@ func (m *stateMachine) Apply(from raft.Entry) (err error) {
 // Sync implements raft.StateMachine.
 func (m *stateMachine) Sync() error { return m.db.Sync() }
 
+// Group implements raft.ForkingStateMachine.
+func (m *stateMachine) Group() uint64 { return uint64(m.membership.Load().Shards.First) }
+
+// Voters implements raft.ForkingStateMachine.
+func (m *stateMachine) Voters() []uint64 { return m.membership.Load().ids(true) }
+
 // publisher delivers applied entries and signals to sessions, in log order. It is not safe for
 // concurrent use.
 type publisher struct {
 	deliver func(index uint64, e *entry) // called after the router has claimed the entry's results
 	router  *router
 	index   uint64       // index of the last published entry
-	waiting []publishJob // in arrival order
+	waiting []publishJob // by index, and then in arrival order
 }
 
 // publishJob is an entry to publish, or a function to run after an entry is published.
@@ -87,7 +102,8 @@ const maxPublishJobs = 16 << 10
 
 func (c *publisher) take(e publishJob) {
 	if e.entry == nil {
-		c.waiting = append(c.waiting, e)
+		at := sort.Search(len(c.waiting), func(i int) bool { return c.waiting[i].index > e.index })
+		c.waiting = slices.Insert(c.waiting, at, e)
 	} else {
 		c.router.claim(e.entry)
 		c.deliver(e.index, e.entry)

@@ -28,7 +28,7 @@ import (
 	"kith/actors/pb"
 )
 
-// All nodes share one TLS key. Separate keys would add little, because every node has the entire store.
+// All nodes share one TLS key. Separate keys would add little, because every node can read all data.
 // Gateways have keys of their own (membership_gateways.go). Certificate authorities, hostnames and expiry
 // dates are not checked, so a process with a wrong clock or a new address can still connect.
 
@@ -82,6 +82,15 @@ const (
 
 // The metadata keys with which a call identifies its sender and its intended receiver.
 const clusterField, fromField, toField, addrField = "kith-cluster", "kith-from", "kith-to", "kith-address"
+
+// The metadata keys for the replica set that a stream is meant for, and for the router ID of a feed.
+const setField, routerField = "kith-set", "kith-router"
+
+func withSet(ctx context.Context, set uint16) context.Context {
+	return metadata.AppendToOutgoingContext(ctx, setField, strconv.Itoa(int(set)))
+}
+
+func setOf(incoming context.Context) uint16 { return uint16(numberField(incoming, setField)) }
 
 var errWrongKey = errors.New("cluster key mismatch: the node belongs to another cluster or uses a different cluster.secret_file")
 

@@ -8,6 +8,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"kith/actors/entity"
 )
 
 const (
@@ -22,6 +24,8 @@ const (
 
 	// Each node and gateway opens two connections. Nodes have a reserve for connections that are closing.
 	maxNodeConnections, maxGatewayConnections = 4 * maxMembers, 2 * maxGateways
+	// maxOtherSetConnections allows for five nodes in each of the other replica sets.
+	maxOtherSetConnections = 2 * 5 * entity.Shards
 )
 
 // peerListener accepts connections from nodes and gateways. Each role has a separate limit, so that
@@ -116,7 +120,7 @@ func (pc *peerConn) authenticate(pin keyPin) (role, error) {
 	switch open := len(p.conns[role]); {
 	case role == roleUnauthenticated:
 		return role, nil
-	case role == roleNode && open >= maxNodeConnections, role == roleGateway && open >= maxGatewayConnections:
+	case role == roleNode && open >= maxNodeConnections+maxOtherSetConnections, role == roleGateway && open >= maxGatewayConnections:
 		return role, errors.New("too many connections")
 	case !p.drop(pc):
 		return role, net.ErrClosed

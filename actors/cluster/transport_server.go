@@ -35,7 +35,7 @@ const methodPrefix = "/kith.cluster.Cluster/"
 var allowedRoles = map[string][]role{
 	methodPrefix + "Join":     {roleUnauthenticated, roleNode},
 	methodPrefix + "Commands": {roleGateway, roleNode},
-	methodPrefix + "Feed":     {roleGateway},
+	methodPrefix + "Feed":     {roleGateway, roleNode},
 	methodPrefix + "Tunnel":   {roleGateway},
 }
 
@@ -86,11 +86,15 @@ func (g *group) authorize(ctx context.Context, method string) error {
 	if allowed == nil && role != roleNode || allowed != nil && !slices.Contains(allowed, role) {
 		return errNotAClusterNode
 	}
+	r := g.machine.membership.Load()
+	if textField(ctx, setField) != "" && setOf(ctx) != r.Shards.First && method != methodPrefix+"Feed" { // Feed redirects its caller.
+		return errWrongSet
+	}
 	if role != roleNode || method == methodPrefix+"Join" {
 		return nil
 	}
 	cluster, from, to := numberField(ctx, clusterField), numberField(ctx, fromField), numberField(ctx, toField)
-	switch r := g.machine.membership.Load(); {
+	switch {
 	case cluster != 0 && cluster == r.Replaces:
 		return errPeerRecovered
 	case cluster != g.identity.Cluster:
@@ -98,6 +102,8 @@ func (g *group) authorize(ctx context.Context, method string) error {
 		return errClusterMismatch
 	case slices.Contains(r.Removed, from):
 		return errNodeRemoved
+	case slices.Contains(r.Moved, from) && (method == methodPrefix+"Raft" || method == methodPrefix+"Gossip"):
+		return errNodeMoved
 	case from == 0 || from == g.identity.ID || to != 0 && to != g.identity.ID:
 		return errPeerAddressReused
 	}

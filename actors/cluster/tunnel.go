@@ -61,7 +61,7 @@ func (s service) Tunnel(stream clusterpb.Cluster_TunnelServer) error {
 // prefers one node, so that its unfinished uploads and its limits stay there.
 func (g *Gateway) DialHTTP(ctx context.Context, client netip.Addr) (net.Conn, error) {
 	affinity := xxhash.Sum64(client.AsSlice())
-	ready := slices.DeleteFunc(g.allLinks(), func(l *nodeLink) bool { return !l.ready(livenessTimeout) })
+	ready := slices.DeleteFunc(g.clientLinks(), func(l *nodeLink) bool { return !l.ready(livenessTimeout) })
 	for len(ready) > 0 && ctx.Err() == nil {
 		best := preferredLink(ready, affinity, func(_ *nodeLink, h *Heartbeat) int { return countTrue(!h.Unfit) })
 		if best == nil {

@@ -239,6 +239,11 @@ func externalRef(t Tenant, req proto.Message) Ref {
 	return Ref{t, pb.Kind_OUTSIDE, hashNumber("outside", 0, string(req.ProtoReflect().Descriptor().FullName()))}
 }
 
+// HasSecretTarget reports whether the number of the method's entity derives from the store's Secret.
+func (m *Method) HasSecretTarget() bool {
+	return m.creates || m.pair != nil || m.perUser || m.page || m.post != nil
+}
+
 // target returns the entity that must run c.
 func (m *Method) target(c *Call, secret Secret) (Ref, *Error) {
 	t := c.Caller.Tenant

@@ -54,6 +54,7 @@ type Job struct {
 	id               CallID // replaces done in a cluster
 	tell             *entity.Tell
 	clearsInbox      bool
+	remoteDone       func(TellResult) // set if the tell's sender is in another replica set
 	due              *entity.DueTimer
 	deadLetterReason string // if set, the timer is dead-lettered instead of fired
 	isSweep          bool

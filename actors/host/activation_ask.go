@@ -101,11 +101,10 @@ type askRound struct {
 	job        *Job
 	policy     *policy.Policy // of the Step that asked
 	asks       []*entity.PendingAsk
-	open       atomic.Int32 // outstanding answers: one for all local asks, plus one per external ask
-	over       atomic.Bool  // the job has been sent back to its entity
-	stop       func() bool  // cancels the timeout
-	read       meteredReader
-	took       time.Duration
+	open       atomic.Int32  // outstanding answers: one for all local asks, plus one per external ask
+	over       atomic.Bool   // the job has been sent back to its entity
+	stop       func() bool   // cancels the timeout
+	cost       entity.Result // of the local asks
 }
 
 // suspend starts a job's asks, and frees the entity for other jobs. The job resumes when all answers have
@@ -174,21 +173,18 @@ func (r *askRound) ask() {
 // answer runs the local asks on the durable view.
 func (r *askRound) answer(questions []*entity.PendingAsk) {
 	c := r.activation.core
-	view, began := c.Storage.Snapshot(), c.Clock.Elapsed()
+	view := c.Storage.Snapshot()
 	if c.Mutant.Is(mutant.UndurableAnswer) {
 		c.closeView(view)
 		view = c.dirtyView(questions[0].To)
 	}
-	defer c.closeView(view)
-	r.read.Reader = view
-	watch := &watchdog{replica: c.Replica, began: began}
-	defer watch.end()
-	out := c.Registry.Answer(&r.read, questions, entity.Env{
-		Now: c.Now(), SystemTime: c.Clock.Now(), Policy: r.policy, Online: c.Online, Rooms: c.Rooms, LastWrite: c.lastWrites.last, Incarnation: c.Storage.Incarnation(),
-		Watchdog: watch,
-	})
-	if r.took = c.Clock.Elapsed() - began; r.took > slowStep {
-		c.budgets.charge(r.job, r.policy, r.took, began+r.took)
+	read := c.beginRead(view)
+	defer read.end()
+	env := read.env(r.policy)
+	env.Index = nil // Each node has its own index, so a Step must not depend on it.
+	out := read.registry.Answer(&read.store, questions, env)
+	if r.cost = read.result(&out); r.cost.Took > slowStep {
+		c.budgets.charge(r.job, r.policy, r.cost.Took, c.Clock.Elapsed())
 	}
 	if c.Answered != nil && out.Err == nil {
 		c.Answered(questions)
@@ -230,9 +226,9 @@ func (r *askRound) end(refusal *entity.Outcome) {
 	a := r.job.asks
 	if a.refusal = refusal; refusal == nil {
 		a.answers.Add(r.asks)
-		a.rows += r.read.rows
-		a.bytes += r.read.bytes
-		r.job.took += r.took
+		a.rows += r.cost.Rows
+		a.bytes += r.cost.Bytes
+		r.job.took += r.cost.Took
 	}
 	r.activation.core.Scheduler.Send(r.activation, r.job) // Bypass post, because the job is already counted.
 }

@@ -9,7 +9,7 @@ import (
 
 // DeadLetters returns up to limit dead letters and commands with unknown methods, and their total count.
 func (r *Replica) DeadLetters(limit int) (first []entity.DeadLetter, all int, err error) {
-	view := r.Storage.Snapshot()
+	view := r.clusterView()
 	defer r.closeView(view)
 	add := func(p entity.DeadLetter) bool {
 		if all++; len(first) < limit {

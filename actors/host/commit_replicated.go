@@ -51,6 +51,10 @@ type CallResult struct {
 // SubmitWithID is like Submit for a command in a cluster. Its result, even an error, is delivered in a
 // CommitResults.
 func (c *Core) SubmitWithID(call *entity.Call, t CallID) {
+	if !c.Owns(call.To) {
+		c.Refuse(t, ErrShardMoved)
+		return
+	}
 	j := &Job{call: call, id: t}
 	if r, now := c.command(j); now {
 		c.push(call.To.Shard(), commitItem{job: j, out: entity.Outcome{Reply: r.Reply, Err: r.Err}})

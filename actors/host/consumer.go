@@ -300,7 +300,7 @@ func (f *consumerRunner) behind() float64 {
 
 // wants reports whether the consumer handles an event.
 func (f *consumerRunner) wants(e entity.JournalEntry) bool {
-	return f.Consumes(e.Type) && f.core.Policy(e.Ref.Tenant) != nil && f.hasStarted(e.Ref.Tenant) && f.handler.Wants(e.Ref.Tenant)
+	return f.Consumes(e.Type) && f.core.Owns(e.Ref) && f.core.Policy(e.Ref.Tenant) != nil && f.hasStarted(e.Ref.Tenant) && f.handler.Wants(e.Ref.Tenant)
 }
 
 // capacity returns the free buffer space for all events and for backfilled events. If the buffer is full,

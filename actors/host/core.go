@@ -96,6 +96,10 @@ type Config struct {
 	// OthersIndexed returns the last commit that all other nodes have indexed, so that the journal is
 	// retained for them. If it is nil or returns false, there are no other indexes.
 	OthersIndexed func() (commit uint64, any bool)
+	// InitialOwnership is the ownership at startup. See Replica.UpdateOwnership.
+	InitialOwnership Ownership
+	// OtherSets is required if the replica can ever own less than all shards.
+	OtherSets OtherSets
 	// Full, if set, overrides Storage.Low in deciding when to accept only deletions.
 	Full func() bool
 	// Resolver answers asks to external servers. If nil, all such asks fail.
@@ -192,6 +196,7 @@ type Core struct {
 	Scheduler Scheduler
 
 	replicatedLog ReplicatedLog // nil on a single node; owned by the committer
+	tellSender    TellSender    // nil if the Core started on a single node
 	ended         atomic.Bool
 
 	shards     [entity.Shards]shard
@@ -236,6 +241,7 @@ func NewCore(cfg Config) (*Core, error) {
 func (r *Replica) NewCore(s Scheduler, log ReplicatedLog) (*Core, error) {
 	c := &Core{Replica: r, Scheduler: s, replicatedLog: log}
 	c.outbox.core, c.timers.core, c.sweeper.core, c.deleter.core = c, c, c, c
+	c.tellSender, _ = log.(TellSender)
 	c.timers.paused.Store(r.TimersPaused)
 	for i := range c.shards {
 		c.shards[i].activations = map[entity.Ref]*Activation{}
@@ -272,6 +278,10 @@ func (c *Core) End() {
 // Submit sends a call to its entity, or a query to the pool. It calls done with the result
 // once that is durable, from another goroutine; done must not block.
 func (c *Core) Submit(call *entity.Call, done func(entity.Result)) {
+	if !c.Owns(call.To) {
+		c.OtherSets.Submit(call, done)
+		return
+	}
 	if call.Method.ReadOnly() {
 		c.Query(call, done)
 		return

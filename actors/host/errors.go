@@ -4,6 +4,9 @@ import "kith/actors/entity"
 
 // Errors that clients can receive.
 var (
+	// ErrShardMoved means that a request reached a replica set that no longer owns its entity.
+	ErrShardMoved = entity.DefineError(entity.Overloaded, "shard_moved",
+		"the data has just moved to other servers; try again")
 	errExternalServiceNotConfigured = entity.DefineError(entity.Overloaded, "external_service_not_configured",
 		"this request needs an external service that is not configured")
 	errDiskNearlyFull = entity.DefineError(entity.Overloaded, "disk_nearly_full",

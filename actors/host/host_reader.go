@@ -14,6 +14,7 @@ type Reader struct {
 
 	queries  chan func()
 	draining atomic.Bool
+	waiting  atomic.Int64 // number of queries that wait for another replica set
 	stop     context.CancelFunc
 	running  sync.WaitGroup
 }
@@ -29,6 +30,7 @@ func Open(cfg Config) (r *Reader, err error) {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	r.stop, r.recoversPanics, r.queue.maxRunning = cancel, true, runtime.GOMAXPROCS(0) // Half of the pool.
+	r.replaceWorker = func() func() { return r.addWorker(ctx) }
 	for range 2 * runtime.GOMAXPROCS(0) {
 		r.running.Go(func() { r.answer(ctx) })
 	}
@@ -50,6 +52,21 @@ func (r *Reader) Stop() {
 
 // Answering reports whether any query is in flight.
 func (r *Reader) Answering() bool { return r.inFlight.Load() > 0 }
+
+// addWorker implements Replica.replaceWorker. Without it, two sets could fill their pools with queries that
+// wait for each other.
+func (r *Reader) addWorker(ctx context.Context) (stop func()) {
+	if r.waiting.Add(1) > maxWaiting {
+		r.waiting.Add(-1)
+		return nil
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	r.running.Go(func() { r.answer(ctx) })
+	return func() {
+		cancel()
+		r.waiting.Add(-1)
+	}
+}
 
 func (r *Reader) answer(ctx context.Context) {
 	for {

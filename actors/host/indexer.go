@@ -40,9 +40,10 @@ type indexer struct {
 	spent    prometheus.Counter
 	rebuilds *prometheus.CounterVec
 
-	mu        sync.Mutex // guards the fields below, and writing to the index
-	jobs      indexQueue // updates that were read but not yet applied
-	deletions uint64     // the Deletions.Version up to which deleted tenants were removed
+	mu        sync.Mutex        // guards the fields below, and writing to the index
+	jobs      indexQueue        // updates that were read but not yet applied
+	shards    entity.ShardRange // the shards that may have rows in the index
+	deletions uint64            // the Deletions.Version up to which deleted tenants were removed
 }
 
 const (
@@ -73,7 +74,7 @@ func (r *Replica) openIndex(revision uint64, last entity.CommitMeta) error {
 	if r.Index == nil || r.indexConsumer == nil {
 		return nil
 	}
-	ix := &indexer{replica: r, Consumer: r.indexConsumer, wake: make(chan struct{}, 1)}
+	ix := &indexer{replica: r, Consumer: r.indexConsumer, shards: entity.AllShards, wake: make(chan struct{}, 1)}
 	ix.spent = prometheus.NewCounter(prometheus.CounterOpts{Name: "kith_index_work_seconds_total", Help: "Time spent updating the search index."})
 	ix.rebuilds = prometheus.NewCounterVec(prometheus.CounterOpts{Name: "kith_index_builds_total", Help: "Search index builds started."}, []string{"because"})
 	ix.current.Store(int64(r.Clock.Elapsed()))
@@ -202,7 +203,7 @@ func (r *Replica) indexClean(commit uint64) bool {
 	ix := r.indexer
 	ix.mu.Lock()
 	defer ix.mu.Unlock()
-	return ix.progress.Load().Commit >= commit && !ix.jobs.changed(commit) && !ix.hasDeleted()
+	return ix.progress.Load().Commit >= commit && !ix.jobs.changed(commit) && !ix.hasDeleted() && ix.shards == r.Owned()
 }
 
 // commit reads new journal entries, runs work, and stores the results. It reports whether more work
@@ -245,7 +246,7 @@ func (ix *indexer) advance(work func() []entity.Write) (whole bool, err error) {
 		}
 		return false, ix.restart(indexStale, c.published.Load())
 	}
-	writes := append(ix.jobs.rows(work()), ix.unindexDeleted()...)
+	writes := append(append(ix.jobs.rows(work()), ix.unindexDeleted()...), ix.unindexForeign()...)
 	if until.Commit != come.Commit || come.Read != nil {
 		val, err := until.MarshalVT()
 		if err != nil {
@@ -326,7 +327,7 @@ func (ix *indexer) runJobs() (all []entity.Write) {
 		}
 		writes, more := []entity.Write(nil), true
 		switch {
-		case c.Deletions().Has(job.ref.Tenant):
+		case c.Deletions().Has(job.ref.Tenant), !c.Owns(job.ref):
 			more = false
 		case len(job.delta.Changes) > maxChanges:
 			writes = append(writes, job.drop())

@@ -82,7 +82,7 @@ func (c *Core) resumeOutbox(view entity.Reader) error {
 	if c.Mutant.Is(mutant.OutboxNotResumed) {
 		return nil
 	}
-	for shard := range uint16(entity.Shards) {
+	for shard := range c.Owned().All() {
 		err := c.Registry.Outbox(view, shard, func(t *entity.Tell) bool {
 			if t.Replayed && !t.Unknown {
 				c.outbox.replaying.Add(1) // It was replayed before the restart.
@@ -280,21 +280,28 @@ func (o *outbox) released(it *commitItem) {
 	for _, t := range it.out.Tells {
 		o.add(t)
 	}
-	if it.job != nil && it.job.IsTell() {
-		o.finishTurn(it.job.tell)
-	}
-	switch {
+	switch j := it.job; {
 	case it.removedTell != nil:
 		o.next(it.removedTell)
-	case it.job == nil || !it.job.IsTell():
-	case it.out.Panic != "", it.out.Fault != nil:
-		o.panicked(it.job.tell, it.out.Err.Msg)
-	case it.out.ExceededLimit != "":
-		o.deadLetter(it.job.tell, "step limit exceeded: "+it.out.ExceededLimit) // A retry would fail the same way.
-	case it.out.Err != nil && it.out.Err.Code == entity.Overloaded:
-		o.scheduleRetry(it.job.tell)
+	case j == nil:
+	case j.remoteDone != nil:
+		j.remoteDone(tellResultOf(&it.out))
+	case j.IsTell():
+		o.delivered(j.tell, tellResultOf(&it.out))
+	}
+}
+
+// delivered handles the result of one attempt to deliver a tell.
+func (o *outbox) delivered(t *entity.Tell, r TellResult) {
+	switch o.finishTurn(t); {
+	case r.Fault != "":
+		o.panicked(t, r.Fault)
+	case r.ExceededLimit != "":
+		o.deadLetter(t, "step limit exceeded: "+r.ExceededLimit) // A retry would fail the same way.
+	case r.Retry:
+		o.scheduleRetry(t)
 	default:
-		o.remove(it.job.tell, it.job.tell.Done())
+		o.remove(t, t.Done())
 	}
 }
 
@@ -423,7 +430,7 @@ func (o *outbox) next(gone *entity.Tell) {
 		}
 	}
 	if o.core.Policy(gone.Call.To.Tenant) != nil && !gone.Call.To.IsExternal() {
-		o.core.post(gone.Call.To, &Job{tell: gone, clearsInbox: true}, 0)
+		o.route(ClearInbox, gone)
 	}
 }
 
@@ -486,7 +493,7 @@ func (c *Core) ReplayDeadLetters() (int, error) {
 	view := c.Storage.Snapshot()
 	defer c.closeView(view)
 	n := 0
-	for shard := range uint16(entity.Shards) {
+	for shard := range c.Owned().All() {
 		err := c.Registry.DeadLetters(view, shard, func(t *entity.Tell) bool {
 			if t.Unknown {
 				return true // This server cannot run it.

@@ -36,7 +36,7 @@ func (o *outbox) run(t *entity.Tell) {
 	}
 }
 
-func (o *outbox) post(t *entity.Tell) { o.core.post(t.Call.To, &Job{tell: t}, 0) }
+func (o *outbox) post(t *entity.Tell) { o.route(DeliverTell, t) }
 
 // start tries to acquire a slot for a pair's first tell. On failure, the pair waits for a slot. o.mu must
 // be held.

@@ -22,17 +22,15 @@ func (r *Replica) Query(call *entity.Call, done func(entity.Result)) {
 			done(entity.Result{Err: refusal})
 			return
 		}
-		view, began := r.reader(call.To), r.Clock.Elapsed()
-		defer r.closeView(view)
-		read := &queryReaders{store: meteredReader{Reader: view}, index: lazyIndex{of: r}, watchdog: watchdog{replica: r, began: began, canceled: call.Canceled}}
-		out := r.Registry.Query(&read.store, call, entity.Env{
-			Now: r.Now(), SystemTime: r.Clock.Now(), Policy: policy, Online: r.Online, Rooms: r.Rooms, LastWrite: r.lastWrites.last, Incarnation: r.Storage.Incarnation(),
-			Index: read.withIndex(), Watchdog: &read.watchdog,
-		})
-		read.index.close()
-		read.watchdog.end()
+		read := r.beginRead(r.reader(call.To))
+		defer read.end()
+		if read.watchdog.canceled = call.Canceled; !read.Owns(call.To) {
+			done(entity.Result{Err: ErrShardMoved})
+			return
+		}
+		out := read.registry.Query(&read.store, call, read.env(policy))
 		r.recordFaults(call.Method.Name, &out)
-		done(entity.Result{Reply: out.Reply, Err: out.Err, Rows: read.store.rows, Bytes: read.store.bytes, Took: r.Clock.Elapsed() - began})
+		done(read.result(&out))
 	})
 }
 
@@ -48,6 +46,7 @@ func (r *Replica) enqueueRead(who entity.Caller, why readClass, gone func() bool
 }
 
 // WithView runs look in the query pool with a View of the user's own entity, and waits for it to return.
+// The view reads the rows of other replica sets remotely, and not at one instant.
 func (r *Replica) WithView(who entity.Caller, look func(v *entity.View)) *entity.Error {
 	policy := r.Policy(who.Tenant)
 	if policy == nil {
@@ -59,9 +58,9 @@ func (r *Replica) WithView(who entity.Caller, look func(v *entity.View)) *entity
 			done <- refusal
 			return
 		}
-		view := r.Storage.Snapshot()
-		defer r.closeView(view)
-		out := r.Registry.WithView(view, who, entity.Env{
+		read := r.beginRead(r.clusterView())
+		defer read.end()
+		out := read.registry.WithView(read.view, who, entity.Env{
 			Now: r.Now(), SystemTime: r.Clock.Now(), Policy: policy, LastWrite: r.lastWrites.last, Incarnation: r.Storage.Incarnation(),
 		}, look)
 		r.recordFaults("user view", &out)
@@ -109,10 +108,9 @@ func (r *Replica) Positions(viewer entity.Caller, gone func() bool, refs []entit
 		}
 		all := make([]entity.Position, len(refs))
 		for i, ref := range refs {
-			view := r.positionReader(ref)
-			all[i] = r.Registry.Position(view, ref, viewer, policy, r.Storage.Incarnation())
-			r.closeView(view)
-			r.recordReadFault(ref, all[i].Fault)
+			read := r.beginRead(r.positionReader(ref))
+			all[i] = read.position(ref, viewer, policy)
+			read.end()
 		}
 		done(all)
 	})
@@ -131,9 +129,11 @@ func (r *Replica) Replay(viewer entity.Caller, gone func() bool, ref entity.Ref,
 			done(entity.Page{Err: refusal})
 			return
 		}
-		view := r.reader(ref)
-		page := r.Registry.Replay(view, ref, viewer, policy, after, limit)
-		r.closeView(view)
+		read, page := r.beginRead(r.reader(ref)), entity.Page{Err: ErrShardMoved}
+		if read.Owns(ref) {
+			page = read.registry.Replay(read.view, ref, viewer, policy, after, limit)
+		}
+		read.end()
 		r.recordReadFault(ref, page.Fault)
 		done(page)
 	})
@@ -200,21 +200,6 @@ func (m *meteredReader) Scan(lower, upper []byte, reverse bool, yield func(key, 
 	})
 	m.rows += max(1, rows)
 	return err
-}
-
-// queryReaders holds the readers and the watchdog of one query in a single allocation.
-type queryReaders struct {
-	store    meteredReader
-	index    lazyIndex // charged by time only, because row sizes could leak hidden text
-	watchdog watchdog
-}
-
-// withIndex returns the index for the query, or nil if the node has none.
-func (r *queryReaders) withIndex() entity.Reader {
-	if r.index.of.indexer == nil {
-		return nil
-	}
-	return &r.index
 }
 
 // A lazyIndex opens a view of the index when it is first read, because most queries never do.

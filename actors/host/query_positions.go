@@ -32,23 +32,51 @@ func (r *Replica) InitialPositions(viewer entity.Caller, gone func() bool, heard
 // GatewayPositions is InitialPositions for a device that is connected elsewhere. tellsPending is
 // CallResult.TellsPending of the call that connected it.
 func (r *Replica) GatewayPositions(viewer entity.Caller, gone func() bool, heard map[entity.Ref]uint64, tellsPending bool, done func(entity.InitialPositions)) {
-	fail := func(err *entity.Error) {
-		done(entity.InitialPositions{Positions: []entity.Position{{Ref: viewer.Ref(), Err: err}}})
-	}
-	pol := r.Policy(viewer.Tenant)
-	if pol == nil {
-		fail(errTenantNotServed)
-		return
-	}
 	r.afterTells(viewer.Ref(), maxTellWaits, func(all bool) {
-		r.enqueueRead(viewer, forLogs, gone, func(refusal *entity.Error) {
-			if refusal != nil {
-				fail(refusal)
-				return
-			}
-			done(r.initialPositions(viewer, heard, pol, all && !tellsPending))
+		r.readPositions(viewer, gone, done, func(read *viewRead, pol *policy.Policy) entity.InitialPositions {
+			return read.initialPositions(viewer, heard, pol, all && !tellsPending)
 		})
 	})
+}
+
+// SubscribedPositions continues InitialPositions for a user of another replica set. subscriptions and heard
+// hold only this set's logs. The result has a position in the user's own log only to report an error.
+func (r *Replica) SubscribedPositions(viewer entity.Caller, gone func() bool, subscriptions []entity.Subscription, heard map[entity.Ref]uint64,
+	done func(entity.InitialPositions)) {
+	r.readPositions(viewer, gone, done, func(read *viewRead, pol *policy.Policy) (w entity.InitialPositions) {
+		read.addPositions(&w, viewer, subscriptions, heard, pol, false)
+		if slices.ContainsFunc(subscriptions, func(f entity.Subscription) bool { return !r.Owns(f.Ref) }) {
+			return failedPositions(viewer, ErrShardMoved)
+		}
+		return w
+	})
+}
+
+// readPositions runs list in the pool, and passes its result to done.
+func (r *Replica) readPositions(viewer entity.Caller, gone func() bool, done func(entity.InitialPositions),
+	list func(*viewRead, *policy.Policy) entity.InitialPositions) {
+	pol := r.Policy(viewer.Tenant)
+	if pol == nil {
+		done(failedPositions(viewer, errTenantNotServed))
+		return
+	}
+	r.enqueueRead(viewer, forLogs, gone, func(refusal *entity.Error) {
+		if refusal != nil {
+			done(failedPositions(viewer, refusal))
+			return
+		}
+		read := r.beginRead(r.positionReader(viewer.Ref()))
+		defer read.end()
+		w := list(read, pol)
+		if r.Owned() != read.Owned() { // The head cache does not follow the logs that have just moved.
+			w = failedPositions(viewer, ErrShardMoved)
+		}
+		done(w)
+	})
+}
+
+func failedPositions(viewer entity.Caller, err *entity.Error) entity.InitialPositions {
+	return entity.InitialPositions{Positions: []entity.Position{{Ref: viewer.Ref(), Err: err}}}
 }
 
 // afterTells calls then(true) once an entity has no undelivered incoming tells. It calls then(false) on
@@ -69,28 +97,37 @@ func (r *Replica) afterTells(ref entity.Ref, waits int, then func(all bool)) {
 
 // initialPositions implements InitialPositions. If sure is set, the user's membership list is current and
 // can be trusted. Otherwise, it checks membership in each conversation.
-func (r *Replica) initialPositions(viewer entity.Caller, heard map[entity.Ref]uint64, pol *policy.Policy, sure bool) (w entity.InitialPositions) {
-	view := r.positionReader(viewer.Ref())
-	defer r.closeView(view)
-	position := func(f entity.Subscription) entity.Position {
-		p := r.Registry.Position(view, f.Ref, viewer, pol, r.Storage.Incarnation())
-		r.recordReadFault(f.Ref, p.Fault)
-		p.JoinSeq = f.JoinSeq
-		return p
-	}
-	w.Positions = append(w.Positions, position(entity.Subscription{Ref: viewer.Ref()}))
+func (v *viewRead) initialPositions(viewer entity.Caller, heard map[entity.Ref]uint64, pol *policy.Policy, sure bool) (w entity.InitialPositions) {
+	w.Positions = append(w.Positions, v.position(viewer.Ref(), viewer, pol))
 	if w.Positions[0].Err != nil {
 		return w
 	}
-	all, more, fault := r.Registry.Subscriptions(view, viewer, pol)
-	r.recordReadFault(viewer.Ref(), fault)
-	latest := r.latestLogs(all, heard, pol)
-	w.More = more || !sure || len(latest) > entity.MaxChannels.Of(pol)
+	all, more, fault := v.registry.Subscriptions(v.view, viewer, pol)
+	v.replica.recordReadFault(viewer.Ref(), fault)
+	owned := all[:0]
+	for _, f := range all {
+		if v.Owns(f.Ref) {
+			owned = append(owned, f)
+		} else {
+			w.Elsewhere = append(w.Elsewhere, f)
+		}
+	}
+	w.More = more || !sure
+	v.addPositions(&w, viewer, owned, heard, pol, sure)
+	return w
+}
+
+// addPositions adds the positions in the most recently active subscriptions, and in the other logs in heard.
+func (v *viewRead) addPositions(w *entity.InitialPositions, viewer entity.Caller, all []entity.Subscription, heard map[entity.Ref]uint64, pol *policy.Policy, sure bool) {
+	latest := v.replica.latestLogs(all, heard, pol)
+	w.More = w.More || len(latest) > entity.MaxChannels.Of(pol)
 	w.Positions = slices.Grow(w.Positions, min(len(latest), entity.MaxChannels.Of(pol)))
 	own, returns := heard[viewer.Ref()]
 	for _, l := range latest[:min(len(latest), entity.MaxChannels.Of(pol))] {
 		if at, asked := heard[l.Ref]; !sure || asked && at != l.Seq || !asked && returns && l.JoinSeq > own {
-			w.Positions = append(w.Positions, position(l.Subscription))
+			p := v.position(l.Ref, viewer, pol)
+			p.JoinSeq, p.At = l.JoinSeq, l.At
+			w.Positions = append(w.Positions, p)
 		} else {
 			w.Positions = append(w.Positions, l.Position(l.Subscription))
 		}
@@ -102,9 +139,8 @@ func (r *Replica) initialPositions(viewer entity.Caller, heard map[entity.Ref]ui
 			continue
 		}
 		others++
-		w.Positions = append(w.Positions, position(entity.Subscription{Ref: ref}))
+		w.Positions = append(w.Positions, v.position(ref, viewer, pol))
 	}
-	return w
 }
 
 // subscribedLog is one of a user's subscriptions with the state of its log.

@@ -20,7 +20,11 @@ import (
 // events.
 type Replica struct {
 	Config
-	core atomic.Pointer[Core] // nil unless this node is the leader
+	core      atomic.Pointer[Core] // nil unless this node is the leader
+	ownership atomic.Pointer[Ownership]
+	// replaceWorker starts a temporary query worker, because the caller is about to wait for another set.
+	// resume ends it, and is nil if too many queries are waiting. It is set at startup.
+	replaceWorker func() (resume func())
 
 	deletions       atomic.Pointer[Deletions]
 	registryVersion uint64 // the last version of entity.TenantRegistry that readDeletions has read
@@ -58,6 +62,7 @@ func NewReplica(cfg Config) (*Replica, error) {
 	}
 	cfg.Served = cmp.Or(cfg.Served, new(tenancy.Registry))
 	r := &Replica{Config: cfg, dailyBudgets: tenancy.NewSlot(dailyBudgetOf), metrics: newMetrics(), indexConsumer: cfg.Registry.Indexer()}
+	r.ownership.Store(new(cfg.InitialOwnership))
 	view := cfg.Storage.Snapshot()
 	defer r.closeView(view)
 	revision, last, err := entity.ReadRevision(view)

@@ -101,7 +101,7 @@ func (s *sweeper) followTenants() {
 		return
 	}
 	s.version = version
-	for shard := range uint16(entity.Shards) {
+	for shard := range c.Owned().All() {
 		c.timers.noteDue(shard, 0) // A tenant's timers are skipped while it is not served.
 	}
 	var writes []entity.Write
@@ -161,6 +161,9 @@ func (s *sweeper) tick() {
 	}
 	if now := s.core.Clock.Elapsed(); now-s.lastDeadLetterSweep >= deadLetterSweepInterval {
 		s.lastDeadLetterSweep = now
+		if s.inboxScan.Done && s.core.Sharded() { // Another set's leader may have crashed.
+			s.inboxScan = entity.InboxScan{}
+		}
 		if err := s.sweepDeadLetters(); err != nil {
 			s.core.metrics.unreadable.Inc()
 			s.core.Log.Error("failed to read dead letters", "error", err)
@@ -179,7 +182,8 @@ func (s *sweeper) next() (done bool, _ error) {
 	if val, _, err := view.Get(cleared.Key); err != nil || !bytes.Equal(val, cleared.Val) {
 		return false, err
 	}
-	for left := sweptPerTick; s.shard < entity.Shards; s.shard++ {
+	s.shard = max(s.shard, c.Owned().First)
+	for left := sweptPerTick; s.shard < c.Owned().End; s.shard++ {
 		err := entity.Entities(view, s.shard, t.Number, s.cursor, func(ref entity.Ref, next []byte) bool {
 			s.cursor = next
 			s.running.Add(1)
@@ -209,8 +213,8 @@ func (s *sweeper) sweepInboxes() error {
 	view := c.Storage.Snapshot()
 	defer c.closeView(view)
 	return s.inboxScan.Next(view, seeksPerTick, func(t *entity.Tell) {
-		if c.Policy(t.Call.To.Tenant) != nil && !c.outbox.holds(t) {
-			c.post(t.Call.To, &Job{tell: t, clearsInbox: true}, 0)
+		if c.Policy(t.Call.To.Tenant) != nil && c.Owns(t.Call.To) {
+			c.outbox.route(CheckOutbox, t)
 		}
 	})
 }
@@ -220,7 +224,7 @@ func (s *sweeper) sweepDeadLetters() error {
 	c := s.core
 	view := c.Storage.Snapshot()
 	defer c.closeView(view)
-	for shard := range uint16(entity.Shards) {
+	for shard := range c.Owned().All() {
 		var writes []entity.Write
 		err := entity.ReadDeadLetters(view, shard, func(p entity.DeadLetter) bool {
 			policy := c.Policy(p.From.Tenant)

@@ -74,7 +74,7 @@ func (c *Core) BeginTimers() { c.timers.paused.Store(false) }
 func (c *Core) FireOverdue(at time.Time) (left bool) {
 	view := c.Storage.Snapshot()
 	defer c.closeView(view)
-	for shard := uint16(0); shard < entity.Shards && !left; shard++ {
+	for shard := c.Owned().First; shard < c.Owned().End && !left; shard++ {
 		_, _ = entity.DueTimers(view, shard, at, func(d entity.DueTimer) bool { // tick reports errors.
 			left = c.Policy(d.Ref.Tenant) != nil && c.Registry.HasTimerMethod(&d) && !c.timers.failed(&d)
 			return !left
@@ -106,7 +106,7 @@ func (t *timerRunner) tick() {
 	first := t.first
 	for i := range uint16(entity.Shards) {
 		shard := (first + i) % entity.Shards
-		if t.next[shard].Load() > now.UnixMilli() {
+		if t.next[shard].Load() > now.UnixMilli() || !c.Owned().Has(shard) {
 			continue
 		}
 		room := t.capacity()
@@ -147,6 +147,9 @@ func (t *timerRunner) refireSome() {
 	defer c.closeView(view)
 	room := t.capacity()
 	for ; t.shard < entity.Shards && room > 0; t.shard++ {
+		if !c.Owned().Has(t.shard) {
+			continue
+		}
 		err := entity.TimersAfter(view, t.shard, t.last, func(d entity.DueTimer) bool {
 			t.last = &d
 			if c.Policy(d.Ref.Tenant) != nil && c.Registry.HasTimerMethod(&d) && t.begin(&d) {

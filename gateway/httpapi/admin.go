@@ -177,12 +177,15 @@ type ClusterRequest struct {
 	Do     string `json:"do"`
 	Name   string `json:"name,omitempty"`   // node to remove or to make the leader, or the ID of the invitation to revoke
 	Listen string `json:"listen,omitempty"` // cluster listen address, used for the first invitation
+
+	Set  uint16   `json:"set,omitempty"`  // ID of the replica set to split
+	Onto []string `json:"onto,omitempty"` // names of the learners that form the new set
 }
 
 // Values of ClusterRequest.Do.
 const (
 	ClusterInvite, ClusterCheck, ClusterRemove, ClusterLead = "invite", "check", "remove", "lead"
-	ClusterInviteGateway, ClusterRevoke                     = "invite_gateway", "revoke"
+	ClusterInviteGateway, ClusterRevoke, ClusterSplit       = "invite_gateway", "revoke", "split"
 )
 
 // An Invitation is the response to ClusterInvite and ClusterInviteGateway.

@@ -136,9 +136,17 @@ func (h *Hub) RefreshAllCards() {
 	}
 }
 
-// DisconnectAll ends all sessions, so that their clients connect to another node.
-func (h *Hub) DisconnectAll() {
-	h.each(func(s *Session) { s.Disconnect(NoLeader) })
+// DisconnectUsers ends the sessions of the users in some shards, so that their clients connect to another node.
+// Sign-outs may have been missed, so it also invalidates the cached checks of all devices.
+func (h *Hub) DisconnectUsers(shards entity.ShardRange) {
+	for i := range h.signOuts {
+		h.signOuts[i].Add(1)
+	}
+	h.each(func(s *Session) {
+		if shards.Has(s.caller.Ref().Shard()) {
+			s.Disconnect(NoLeader)
+		}
+	})
 	h.flush()
 }
 

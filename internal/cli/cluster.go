@@ -26,6 +26,7 @@ type ClusterCmd struct {
 	Revoke  ClusterRevokeCmd  `cmd:"" help:"Revoke a gateway invitation, and disconnect its gateways."`
 	Lead    ClusterLeadCmd    `cmd:"" help:"Transfer leadership to a node."`
 	Remove  ClusterRemoveCmd  `cmd:"" help:"Permanently remove a node from the cluster."`
+	Split   ClusterSplitCmd   `cmd:"" help:"Move half of a replica set's shards to a new set."`
 	Check   ClusterCheckCmd   `cmd:"" help:"Compare the stores of all nodes, row by row."`
 	Recover ClusterRecoverCmd `cmd:"" help:"Recover from permanent loss of quorum using one surviving node."`
 }

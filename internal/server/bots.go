@@ -43,6 +43,15 @@ func (l eventListener) Published(e *entity.Event) {
 	}
 }
 
+// ConcernsAllNodes implements cluster.NodeSessions. A bot can poll any node.
+func (eventListener) ConcernsAllNodes(e *entity.Event) bool {
+	switch e.Body.(type) {
+	case *pb.BotUpdatesPending, *pb.InlineQueryStarted, *pb.InlineQueryAnswered, *pb.BotPollStarted, *pb.BotWebhookChanged, *pb.BotChanged:
+		return true
+	}
+	return false
+}
+
 // SignalsLost implements cluster.Sessions.
 func (l eventListener) SignalsLost() {
 	l.Hub.SignalsLost()

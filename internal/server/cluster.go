@@ -51,7 +51,8 @@ func (n *Node) openCluster() error {
 			default: // A wakeup for syncWithPeers is already pending.
 			}
 		},
-		Fail: func(err error) { n.Failed <- err },
+		OnShardsDeleted: func() { n.purger.noteErasure() },
+		Fail:            func(err error) { n.Failed <- err },
 	}, n.registry, n.Log)
 	n.tail = cluster.AtLeader(n.Host, "tail", n.tailAtLeader)
 	n.registerCallbackRPCs()
@@ -225,6 +226,11 @@ func (o Operator) Cluster(req httpapi.ClusterRequest) (answer any, err error) {
 		return o.invite(req)
 	case httpapi.ClusterRevoke:
 		err = o.Host.RevokeGatewayInvitation(req.Name)
+	case httpapi.ClusterSplit:
+		if !o.Config.Files.S3.Set() {
+			return nil, errSplitNeedsS3
+		}
+		err = o.Host.Split(req.Set, req.Onto)
 	case httpapi.ClusterCheck:
 		return o.Host.Compare()
 	case httpapi.ClusterRemove:
@@ -234,7 +240,7 @@ func (o Operator) Cluster(req httpapi.ClusterRequest) (answer any, err error) {
 	case "":
 		return o.Host.StatusNow(), nil
 	default:
-		return nil, entity.ErrFieldInvalid.With("do", "must be invite, invite_gateway, revoke, check, remove or lead")
+		return nil, entity.ErrFieldInvalid.With("do", "must be invite, invite_gateway, revoke, check, remove, lead or split")
 	}
 	if err == nil {
 		_ = o.Host.CatchUp() // Include the change in the status. This fails if the node removed itself.

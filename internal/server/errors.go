@@ -16,6 +16,8 @@ var (
 		"the name {name} is reserved; use another name")
 	errBackupExists = entity.DefineError(entity.Conflict, "backup_exists",
 		"the backup {name} already exists; use another name")
+	errSplitNeedsS3 = entity.DefineError(entity.Conflict, "split_needs_s3",
+		"replica sets share their uploaded files through S3; set files.s3 on all nodes first")
 	errRehearsalCannotCluster = entity.DefineError(entity.Conflict, "rehearsal_cannot_cluster",
 		"a rehearsal cannot be part of a cluster; restore without --rehearsal")
 	errErasureStillRunning = entity.DefineError(entity.Unknown, "erasure_still_running",

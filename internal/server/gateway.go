@@ -78,7 +78,7 @@ func (g *Gateway) openSessions() error {
 		return err
 	}
 	g.Cluster, err = cluster.NewGateway(cluster.GatewayConfig{
-		Settings: g.Config.Cluster, Version: Version, Registry: registry, Sessions: g.hub, Log: g.Log, UpdateTenants: g.updateTenants,
+		Settings: g.Config.Cluster, Version: Version, Registry: registry, Sessions: g.hub, Log: g.Log, UpdateTenants: g.updateTenants, Policy: g.Tenants.Policy,
 		Describe: func() cluster.NodeInfo {
 			return cluster.NodeInfo{Connections: g.hub.Sessions(), Capacity: g.Config.MaxConnections}
 		},

@@ -63,7 +63,7 @@ func TestGateway_KeyCannotActAsNode(t *testing.T) {
 	t.Parallel()
 	a := startNode(t, t.TempDir(), "a")
 	thief := a.dialAsGateway(t, a.inviteGateways(t).Join)
-	ctx, cancel := context.WithTimeout(metadata.AppendToOutgoingContext(t.Context(), "kith-from", "7"), servertest.Timeout)
+	ctx, cancel := context.WithTimeout(metadata.AppendToOutgoingContext(t.Context(), "kith-router", "7"), servertest.Timeout)
 	defer cancel()
 	second := func(_ any, err error) error { return err }
 	must(t, firstReply(thief.Feed(ctx)))
@@ -71,6 +71,7 @@ func TestGateway_KeyCannotActAsNode(t *testing.T) {
 		"Raft":         firstReply(thief.Raft(ctx)),
 		"Snapshot":     firstReply(thief.Snapshot(ctx, &clusterpb.SnapshotRequest{})),
 		"Gossip":       firstReply(thief.Gossip(ctx)),
+		"Tells":        firstReply(thief.Tells(ctx)),
 		"GetObject":    firstReply(thief.GetObject(ctx, &clusterpb.GetObjectRequest{})),
 		"PutObject":    firstReply(thief.PutObject(ctx)),
 		"DeleteObject": second(thief.DeleteObject(ctx, &clusterpb.DeleteObjectRequest{})),
@@ -132,7 +133,7 @@ func TestGateway_ChecksTokensWithoutTheirSecret(t *testing.T) {
 
 // secretsSentToGateways subscribes with an invitation's key, and returns the material of all HS256 keys.
 func (s *testServer) secretsSentToGateways(t *testing.T, invitation string) (secrets [][]byte) {
-	feed, err := s.dialAsGateway(t, invitation).Feed(metadata.AppendToOutgoingContext(t.Context(), "kith-from", "7"))
+	feed, err := s.dialAsGateway(t, invitation).Feed(metadata.AppendToOutgoingContext(t.Context(), "kith-router", "7"))
 	must(t, err)
 	must(t, feed.Send(&clusterpb.Batch{Messages: []*clusterpb.Message{{Kind: &clusterpb.Message_Subscribe{Subscribe: &clusterpb.Subscribe{Id: 1}}}}}))
 	for secrets == nil {

@@ -102,6 +102,111 @@ func (x *Chunk) GetData() []byte {
 	return nil
 }
 
+type RaftMessage struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Data          []byte                 `protobuf:"bytes,1,opt,name=data,proto3" json:"data,omitempty"` // An encoded raftpb.Message.
+	Set           uint64                 `protobuf:"varint,2,opt,name=set,proto3" json:"set,omitempty"`  // The ID of the sender's replica set.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RaftMessage) Reset() {
+	*x = RaftMessage{}
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RaftMessage) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RaftMessage) ProtoMessage() {}
+
+func (x *RaftMessage) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RaftMessage.ProtoReflect.Descriptor instead.
+func (*RaftMessage) Descriptor() ([]byte, []int) {
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *RaftMessage) GetData() []byte {
+	if x != nil {
+		return x.Data
+	}
+	return nil
+}
+
+func (x *RaftMessage) GetSet() uint64 {
+	if x != nil {
+		return x.Set
+	}
+	return 0
+}
+
+// ShardRange is an entity.ShardRange.
+type ShardRange struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	First         uint32                 `protobuf:"varint,1,opt,name=first,proto3" json:"first,omitempty"`
+	End           uint32                 `protobuf:"varint,2,opt,name=end,proto3" json:"end,omitempty"` // Exclusive.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ShardRange) Reset() {
+	*x = ShardRange{}
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ShardRange) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ShardRange) ProtoMessage() {}
+
+func (x *ShardRange) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ShardRange.ProtoReflect.Descriptor instead.
+func (*ShardRange) Descriptor() ([]byte, []int) {
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *ShardRange) GetFirst() uint32 {
+	if x != nil {
+		return x.First
+	}
+	return 0
+}
+
+func (x *ShardRange) GetEnd() uint32 {
+	if x != nil {
+		return x.End
+	}
+	return 0
+}
+
 type JoinRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -116,7 +221,7 @@ type JoinRequest struct {
 
 func (x *JoinRequest) Reset() {
 	*x = JoinRequest{}
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[2]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -128,7 +233,7 @@ func (x *JoinRequest) String() string {
 func (*JoinRequest) ProtoMessage() {}
 
 func (x *JoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[2]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -141,7 +246,7 @@ func (x *JoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinRequest.ProtoReflect.Descriptor instead.
 func (*JoinRequest) Descriptor() ([]byte, []int) {
-	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{2}
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *JoinRequest) GetId() uint64 {
@@ -199,7 +304,7 @@ type JoinResponse struct {
 
 func (x *JoinResponse) Reset() {
 	*x = JoinResponse{}
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[3]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -211,7 +316,7 @@ func (x *JoinResponse) String() string {
 func (*JoinResponse) ProtoMessage() {}
 
 func (x *JoinResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[3]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -224,7 +329,7 @@ func (x *JoinResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinResponse.ProtoReflect.Descriptor instead.
 func (*JoinResponse) Descriptor() ([]byte, []int) {
-	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{3}
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *JoinResponse) GetCluster() uint64 {
@@ -267,7 +372,7 @@ type ProbeResponse struct {
 
 func (x *ProbeResponse) Reset() {
 	*x = ProbeResponse{}
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[4]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -279,7 +384,7 @@ func (x *ProbeResponse) String() string {
 func (*ProbeResponse) ProtoMessage() {}
 
 func (x *ProbeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[4]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -292,7 +397,7 @@ func (x *ProbeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProbeResponse.ProtoReflect.Descriptor instead.
 func (*ProbeResponse) Descriptor() ([]byte, []int) {
-	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{4}
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ProbeResponse) GetLeader() uint64 {
@@ -333,7 +438,7 @@ type InvokeRequest struct {
 
 func (x *InvokeRequest) Reset() {
 	*x = InvokeRequest{}
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[5]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -345,7 +450,7 @@ func (x *InvokeRequest) String() string {
 func (*InvokeRequest) ProtoMessage() {}
 
 func (x *InvokeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[5]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -358,7 +463,7 @@ func (x *InvokeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvokeRequest.ProtoReflect.Descriptor instead.
 func (*InvokeRequest) Descriptor() ([]byte, []int) {
-	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{5}
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *InvokeRequest) GetProcedure() string {
@@ -384,7 +489,7 @@ type InvokeResponse struct {
 
 func (x *InvokeResponse) Reset() {
 	*x = InvokeResponse{}
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[6]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -396,7 +501,7 @@ func (x *InvokeResponse) String() string {
 func (*InvokeResponse) ProtoMessage() {}
 
 func (x *InvokeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[6]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -409,7 +514,7 @@ func (x *InvokeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvokeResponse.ProtoReflect.Descriptor instead.
 func (*InvokeResponse) Descriptor() ([]byte, []int) {
-	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{6}
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *InvokeResponse) GetJson() []byte {
@@ -428,7 +533,7 @@ type SnapshotRequest struct {
 
 func (x *SnapshotRequest) Reset() {
 	*x = SnapshotRequest{}
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[7]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -440,7 +545,7 @@ func (x *SnapshotRequest) String() string {
 func (*SnapshotRequest) ProtoMessage() {}
 
 func (x *SnapshotRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[7]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -453,7 +558,7 @@ func (x *SnapshotRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRequest.ProtoReflect.Descriptor instead.
 func (*SnapshotRequest) Descriptor() ([]byte, []int) {
-	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{7}
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *SnapshotRequest) GetMinIndex() uint64 {
@@ -474,7 +579,7 @@ type PutObjectRequest struct {
 
 func (x *PutObjectRequest) Reset() {
 	*x = PutObjectRequest{}
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[8]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -486,7 +591,7 @@ func (x *PutObjectRequest) String() string {
 func (*PutObjectRequest) ProtoMessage() {}
 
 func (x *PutObjectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[8]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -499,7 +604,7 @@ func (x *PutObjectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutObjectRequest.ProtoReflect.Descriptor instead.
 func (*PutObjectRequest) Descriptor() ([]byte, []int) {
-	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{8}
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *PutObjectRequest) GetName() string {
@@ -536,7 +641,7 @@ type GetObjectRequest struct {
 
 func (x *GetObjectRequest) Reset() {
 	*x = GetObjectRequest{}
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[9]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -548,7 +653,7 @@ func (x *GetObjectRequest) String() string {
 func (*GetObjectRequest) ProtoMessage() {}
 
 func (x *GetObjectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[9]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -561,7 +666,7 @@ func (x *GetObjectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetObjectRequest.ProtoReflect.Descriptor instead.
 func (*GetObjectRequest) Descriptor() ([]byte, []int) {
-	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{9}
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *GetObjectRequest) GetName() string {
@@ -608,7 +713,7 @@ type DeleteObjectRequest struct {
 
 func (x *DeleteObjectRequest) Reset() {
 	*x = DeleteObjectRequest{}
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[10]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -620,7 +725,7 @@ func (x *DeleteObjectRequest) String() string {
 func (*DeleteObjectRequest) ProtoMessage() {}
 
 func (x *DeleteObjectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[10]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -633,7 +738,7 @@ func (x *DeleteObjectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteObjectRequest.ProtoReflect.Descriptor instead.
 func (*DeleteObjectRequest) Descriptor() ([]byte, []int) {
-	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{10}
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *DeleteObjectRequest) GetName() string {
@@ -655,7 +760,7 @@ type CommandBatch struct {
 
 func (x *CommandBatch) Reset() {
 	*x = CommandBatch{}
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[11]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -667,7 +772,7 @@ func (x *CommandBatch) String() string {
 func (*CommandBatch) ProtoMessage() {}
 
 func (x *CommandBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[11]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -680,7 +785,7 @@ func (x *CommandBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommandBatch.ProtoReflect.Descriptor instead.
 func (*CommandBatch) Descriptor() ([]byte, []int) {
-	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{11}
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *CommandBatch) GetRouter() uint64 {
@@ -715,7 +820,7 @@ type Command struct {
 
 func (x *Command) Reset() {
 	*x = Command{}
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[12]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -727,7 +832,7 @@ func (x *Command) String() string {
 func (*Command) ProtoMessage() {}
 
 func (x *Command) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[12]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -740,7 +845,7 @@ func (x *Command) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Command.ProtoReflect.Descriptor instead.
 func (*Command) Descriptor() ([]byte, []int) {
-	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{12}
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Command) GetNumber() uint64 {
@@ -775,7 +880,7 @@ type CommandsAccepted struct {
 
 func (x *CommandsAccepted) Reset() {
 	*x = CommandsAccepted{}
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[13]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -787,7 +892,7 @@ func (x *CommandsAccepted) String() string {
 func (*CommandsAccepted) ProtoMessage() {}
 
 func (x *CommandsAccepted) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[13]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -800,7 +905,7 @@ func (x *CommandsAccepted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommandsAccepted.ProtoReflect.Descriptor instead.
 func (*CommandsAccepted) Descriptor() ([]byte, []int) {
-	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{13}
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *CommandsAccepted) GetIndex() uint64 {
@@ -808,6 +913,264 @@ func (x *CommandsAccepted) GetIndex() uint64 {
 		return x.Index
 	}
 	return 0
+}
+
+type TellBatch struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Sender        *ShardRange            `protobuf:"bytes,1,opt,name=sender,proto3" json:"sender,omitempty"` // Only in the first message, which has no tells.
+	Tells         []*Tell                `protobuf:"bytes,2,rep,name=tells,proto3" json:"tells,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TellBatch) Reset() {
+	*x = TellBatch{}
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TellBatch) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TellBatch) ProtoMessage() {}
+
+func (x *TellBatch) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TellBatch.ProtoReflect.Descriptor instead.
+func (*TellBatch) Descriptor() ([]byte, []int) {
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *TellBatch) GetSender() *ShardRange {
+	if x != nil {
+		return x.Sender
+	}
+	return nil
+}
+
+func (x *TellBatch) GetTells() []*Tell {
+	if x != nil {
+		return x.Tells
+	}
+	return nil
+}
+
+// Tell is an operation on an entity.Tell.
+type Tell struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
+	Op            uint32                 `protobuf:"varint,2,opt,name=op,proto3" json:"op,omitempty"` // A host.TellOp.
+	From          *pb.PeerRef            `protobuf:"bytes,3,opt,name=from,proto3" json:"from,omitempty"`
+	To            *pb.PeerRef            `protobuf:"bytes,4,opt,name=to,proto3" json:"to,omitempty"`
+	Number        uint64                 `protobuf:"varint,5,opt,name=number,proto3" json:"number,omitempty"`
+	Replayed      bool                   `protobuf:"varint,6,opt,name=replayed,proto3" json:"replayed,omitempty"`
+	Call          []byte                 `protobuf:"bytes,7,opt,name=call,proto3" json:"call,omitempty"` // An encoded kith.v1.PeerCall. Only for a delivery.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Tell) Reset() {
+	*x = Tell{}
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Tell) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Tell) ProtoMessage() {}
+
+func (x *Tell) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Tell.ProtoReflect.Descriptor instead.
+func (*Tell) Descriptor() ([]byte, []int) {
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *Tell) GetId() uint64 {
+	if x != nil {
+		return x.Id
+	}
+	return 0
+}
+
+func (x *Tell) GetOp() uint32 {
+	if x != nil {
+		return x.Op
+	}
+	return 0
+}
+
+func (x *Tell) GetFrom() *pb.PeerRef {
+	if x != nil {
+		return x.From
+	}
+	return nil
+}
+
+func (x *Tell) GetTo() *pb.PeerRef {
+	if x != nil {
+		return x.To
+	}
+	return nil
+}
+
+func (x *Tell) GetNumber() uint64 {
+	if x != nil {
+		return x.Number
+	}
+	return 0
+}
+
+func (x *Tell) GetReplayed() bool {
+	if x != nil {
+		return x.Replayed
+	}
+	return false
+}
+
+func (x *Tell) GetCall() []byte {
+	if x != nil {
+		return x.Call
+	}
+	return nil
+}
+
+type TellResults struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Results       []*TellResult          `protobuf:"bytes,1,rep,name=results,proto3" json:"results,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TellResults) Reset() {
+	*x = TellResults{}
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TellResults) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TellResults) ProtoMessage() {}
+
+func (x *TellResults) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TellResults.ProtoReflect.Descriptor instead.
+func (*TellResults) Descriptor() ([]byte, []int) {
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *TellResults) GetResults() []*TellResult {
+	if x != nil {
+		return x.Results
+	}
+	return nil
+}
+
+// TellResult is a host.TellResult.
+type TellResult struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
+	Retry         bool                   `protobuf:"varint,2,opt,name=retry,proto3" json:"retry,omitempty"`
+	Fault         string                 `protobuf:"bytes,3,opt,name=fault,proto3" json:"fault,omitempty"`
+	ExceededLimit string                 `protobuf:"bytes,4,opt,name=exceeded_limit,json=exceededLimit,proto3" json:"exceeded_limit,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TellResult) Reset() {
+	*x = TellResult{}
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[19]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TellResult) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TellResult) ProtoMessage() {}
+
+func (x *TellResult) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[19]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TellResult.ProtoReflect.Descriptor instead.
+func (*TellResult) Descriptor() ([]byte, []int) {
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{19}
+}
+
+func (x *TellResult) GetId() uint64 {
+	if x != nil {
+		return x.Id
+	}
+	return 0
+}
+
+func (x *TellResult) GetRetry() bool {
+	if x != nil {
+		return x.Retry
+	}
+	return false
+}
+
+func (x *TellResult) GetFault() string {
+	if x != nil {
+		return x.Fault
+	}
+	return ""
+}
+
+func (x *TellResult) GetExceededLimit() string {
+	if x != nil {
+		return x.ExceededLimit
+	}
+	return ""
 }
 
 // A Batch holds the messages that were queued during the previous write, in order.
@@ -820,7 +1183,7 @@ type Batch struct {
 
 func (x *Batch) Reset() {
 	*x = Batch{}
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[14]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -832,7 +1195,7 @@ func (x *Batch) String() string {
 func (*Batch) ProtoMessage() {}
 
 func (x *Batch) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[14]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -845,7 +1208,7 @@ func (x *Batch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Batch.ProtoReflect.Descriptor instead.
 func (*Batch) Descriptor() ([]byte, []int) {
-	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{14}
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Batch) GetMessages() []*Message {
@@ -878,7 +1241,7 @@ type Message struct {
 
 func (x *Message) Reset() {
 	*x = Message{}
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[15]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -890,7 +1253,7 @@ func (x *Message) String() string {
 func (*Message) ProtoMessage() {}
 
 func (x *Message) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[15]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -903,7 +1266,7 @@ func (x *Message) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Message.ProtoReflect.Descriptor instead.
 func (*Message) Descriptor() ([]byte, []int) {
-	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{15}
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Message) GetKind() isMessage_Kind {
@@ -1114,7 +1477,7 @@ type Presence struct {
 
 func (x *Presence) Reset() {
 	*x = Presence{}
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[16]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1126,7 +1489,7 @@ func (x *Presence) String() string {
 func (*Presence) ProtoMessage() {}
 
 func (x *Presence) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[16]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1139,7 +1502,7 @@ func (x *Presence) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Presence.ProtoReflect.Descriptor instead.
 func (*Presence) Descriptor() ([]byte, []int) {
-	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{16}
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Presence) GetTenant() uint32 {
@@ -1180,7 +1543,7 @@ type Signals struct {
 
 func (x *Signals) Reset() {
 	*x = Signals{}
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[17]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1192,7 +1555,7 @@ func (x *Signals) String() string {
 func (*Signals) ProtoMessage() {}
 
 func (x *Signals) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[17]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1205,7 +1568,7 @@ func (x *Signals) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Signals.ProtoReflect.Descriptor instead.
 func (*Signals) Descriptor() ([]byte, []int) {
-	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{17}
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Signals) GetEvents() [][]byte {
@@ -1234,7 +1597,7 @@ type Subscribe struct {
 
 func (x *Subscribe) Reset() {
 	*x = Subscribe{}
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[18]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1246,7 +1609,7 @@ func (x *Subscribe) String() string {
 func (*Subscribe) ProtoMessage() {}
 
 func (x *Subscribe) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[18]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1259,7 +1622,7 @@ func (x *Subscribe) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Subscribe.ProtoReflect.Descriptor instead.
 func (*Subscribe) Descriptor() ([]byte, []int) {
-	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{18}
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Subscribe) GetId() uint64 {
@@ -1294,7 +1657,7 @@ type Tenants struct {
 
 func (x *Tenants) Reset() {
 	*x = Tenants{}
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[19]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1306,7 +1669,7 @@ func (x *Tenants) String() string {
 func (*Tenants) ProtoMessage() {}
 
 func (x *Tenants) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[19]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1319,7 +1682,7 @@ func (x *Tenants) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tenants.ProtoReflect.Descriptor instead.
 func (*Tenants) Descriptor() ([]byte, []int) {
-	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{19}
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Tenants) GetChanged() [][]byte {
@@ -1338,17 +1701,20 @@ func (x *Tenants) GetNumbers() []uint32 {
 
 // A Commit holds the replies and events for one gateway, from the log entries since the previous Commit.
 type Commit struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Index         uint64                 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
-	Revision      uint64                 `protobuf:"varint,2,opt,name=revision,proto3" json:"revision,omitempty"` // Of the last entry that wrote anything.
-	Outcomes      []*pb.PeerOutcome      `protobuf:"bytes,3,rep,name=outcomes,proto3" json:"outcomes,omitempty"`
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Index    uint64                 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
+	Revision uint64                 `protobuf:"varint,2,opt,name=revision,proto3" json:"revision,omitempty"` // Of the last entry that wrote anything.
+	Outcomes []*pb.PeerOutcome      `protobuf:"bytes,3,rep,name=outcomes,proto3" json:"outcomes,omitempty"`
+	// The replica sets as of `index`, as JSON. Only in a sharded cluster: when a feed has caught up, and for an
+	// entry that changes the membership.
+	Sets          []byte `protobuf:"bytes,4,opt,name=sets,proto3" json:"sets,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Commit) Reset() {
 	*x = Commit{}
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[20]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1360,7 +1726,7 @@ func (x *Commit) String() string {
 func (*Commit) ProtoMessage() {}
 
 func (x *Commit) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[20]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1373,7 +1739,7 @@ func (x *Commit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Commit.ProtoReflect.Descriptor instead.
 func (*Commit) Descriptor() ([]byte, []int) {
-	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{20}
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Commit) GetIndex() uint64 {
@@ -1397,11 +1763,18 @@ func (x *Commit) GetOutcomes() []*pb.PeerOutcome {
 	return nil
 }
 
+func (x *Commit) GetSets() []byte {
+	if x != nil {
+		return x.Sets
+	}
+	return nil
+}
+
 // A Read is a request that one node answers from its own store. See session.Backend.
 type Read struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Id     uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
-	Viewer *Viewer                `protobuf:"bytes,2,opt,name=viewer,proto3" json:"viewer,omitempty"` // Absent for a query or a token.
+	Viewer *Viewer                `protobuf:"bytes,2,opt,name=viewer,proto3" json:"viewer,omitempty"` // Only for positions and events.
 	// Types that are valid to be assigned to Kind:
 	//
 	//	*Read_Query
@@ -1409,6 +1782,9 @@ type Read struct {
 	//	*Read_InitialPositions
 	//	*Read_Events
 	//	*Read_Token
+	//	*Read_Asks
+	//	*Read_Rows
+	//	*Read_Target
 	Kind          isRead_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1416,7 +1792,7 @@ type Read struct {
 
 func (x *Read) Reset() {
 	*x = Read{}
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[21]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1428,7 +1804,7 @@ func (x *Read) String() string {
 func (*Read) ProtoMessage() {}
 
 func (x *Read) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[21]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1441,7 +1817,7 @@ func (x *Read) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Read.ProtoReflect.Descriptor instead.
 func (*Read) Descriptor() ([]byte, []int) {
-	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{21}
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Read) GetId() uint64 {
@@ -1510,6 +1886,33 @@ func (x *Read) GetToken() []byte {
 	return nil
 }
 
+func (x *Read) GetAsks() *ReadAsks {
+	if x != nil {
+		if x, ok := x.Kind.(*Read_Asks); ok {
+			return x.Asks
+		}
+	}
+	return nil
+}
+
+func (x *Read) GetRows() *ReadRows {
+	if x != nil {
+		if x, ok := x.Kind.(*Read_Rows); ok {
+			return x.Rows
+		}
+	}
+	return nil
+}
+
+func (x *Read) GetTarget() []byte {
+	if x != nil {
+		if x, ok := x.Kind.(*Read_Target); ok {
+			return x.Target
+		}
+	}
+	return nil
+}
+
 type isRead_Kind interface {
 	isRead_Kind()
 }
@@ -1534,6 +1937,18 @@ type Read_Token struct {
 	Token []byte `protobuf:"bytes,7,opt,name=token,proto3,oneof"` // A JWT to verify. The result has only an error, if any.
 }
 
+type Read_Asks struct {
+	Asks *ReadAsks `protobuf:"bytes,8,opt,name=asks,proto3,oneof"` // Only from nodes.
+}
+
+type Read_Rows struct {
+	Rows *ReadRows `protobuf:"bytes,9,opt,name=rows,proto3,oneof"` // Only from nodes.
+}
+
+type Read_Target struct {
+	Target []byte `protobuf:"bytes,10,opt,name=target,proto3,oneof"` // An encoded kith.v1.PeerCall, whose entity to compute.
+}
+
 func (*Read_Query) isRead_Kind() {}
 
 func (*Read_Positions) isRead_Kind() {}
@@ -1543,6 +1958,12 @@ func (*Read_InitialPositions) isRead_Kind() {}
 func (*Read_Events) isRead_Kind() {}
 
 func (*Read_Token) isRead_Kind() {}
+
+func (*Read_Asks) isRead_Kind() {}
+
+func (*Read_Rows) isRead_Kind() {}
+
+func (*Read_Target) isRead_Kind() {}
 
 type Viewer struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1555,7 +1976,7 @@ type Viewer struct {
 
 func (x *Viewer) Reset() {
 	*x = Viewer{}
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[22]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1567,7 +1988,7 @@ func (x *Viewer) String() string {
 func (*Viewer) ProtoMessage() {}
 
 func (x *Viewer) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[22]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1580,7 +2001,7 @@ func (x *Viewer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Viewer.ProtoReflect.Descriptor instead.
 func (*Viewer) Descriptor() ([]byte, []int) {
-	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{22}
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Viewer) GetTenant() uint32 {
@@ -1613,7 +2034,7 @@ type ReadPositions struct {
 
 func (x *ReadPositions) Reset() {
 	*x = ReadPositions{}
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[23]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1625,7 +2046,7 @@ func (x *ReadPositions) String() string {
 func (*ReadPositions) ProtoMessage() {}
 
 func (x *ReadPositions) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[23]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1638,7 +2059,7 @@ func (x *ReadPositions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadPositions.ProtoReflect.Descriptor instead.
 func (*ReadPositions) Descriptor() ([]byte, []int) {
-	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{23}
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ReadPositions) GetLogs() []*pb.PeerRef {
@@ -1653,13 +2074,15 @@ type ReadInitialPositions struct {
 	Logs          []*pb.PeerRef          `protobuf:"bytes,1,rep,name=logs,proto3" json:"logs,omitempty"`
 	Seqs          []uint64               `protobuf:"varint,2,rep,packed,name=seqs,proto3" json:"seqs,omitempty"`                              // The last seq that the device received in each log.
 	TellsPending  bool                   `protobuf:"varint,3,opt,name=tells_pending,json=tellsPending,proto3" json:"tells_pending,omitempty"` // The user had undelivered tells when the device connected.
+	Continued     bool                   `protobuf:"varint,4,opt,name=continued,proto3" json:"continued,omitempty"`                           // The user is in another replica set, which has listed `subscriptions`.
+	Subscriptions []*Subscription        `protobuf:"bytes,5,rep,name=subscriptions,proto3" json:"subscriptions,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ReadInitialPositions) Reset() {
 	*x = ReadInitialPositions{}
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[24]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1671,7 +2094,7 @@ func (x *ReadInitialPositions) String() string {
 func (*ReadInitialPositions) ProtoMessage() {}
 
 func (x *ReadInitialPositions) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[24]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1684,7 +2107,7 @@ func (x *ReadInitialPositions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadInitialPositions.ProtoReflect.Descriptor instead.
 func (*ReadInitialPositions) Descriptor() ([]byte, []int) {
-	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{24}
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ReadInitialPositions) GetLogs() []*pb.PeerRef {
@@ -1708,6 +2131,211 @@ func (x *ReadInitialPositions) GetTellsPending() bool {
 	return false
 }
 
+func (x *ReadInitialPositions) GetContinued() bool {
+	if x != nil {
+		return x.Continued
+	}
+	return false
+}
+
+func (x *ReadInitialPositions) GetSubscriptions() []*Subscription {
+	if x != nil {
+		return x.Subscriptions
+	}
+	return nil
+}
+
+// Subscription is an entity.Subscription.
+type Subscription struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Log           *pb.PeerRef            `protobuf:"bytes,1,opt,name=log,proto3" json:"log,omitempty"`
+	JoinSeq       uint64                 `protobuf:"varint,2,opt,name=join_seq,json=joinSeq,proto3" json:"join_seq,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Subscription) Reset() {
+	*x = Subscription{}
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[31]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Subscription) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Subscription) ProtoMessage() {}
+
+func (x *Subscription) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[31]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Subscription.ProtoReflect.Descriptor instead.
+func (*Subscription) Descriptor() ([]byte, []int) {
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{31}
+}
+
+func (x *Subscription) GetLog() *pb.PeerRef {
+	if x != nil {
+		return x.Log
+	}
+	return nil
+}
+
+func (x *Subscription) GetJoinSeq() uint64 {
+	if x != nil {
+		return x.JoinSeq
+	}
+	return 0
+}
+
+// ReadAsks is a host.AskBatch. The result's `query` has an encoded kith.v1.PeerAnswers as its reply.
+type ReadAsks struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Shards        *ShardRange            `protobuf:"bytes,1,opt,name=shards,proto3" json:"shards,omitempty"`
+	Tenant        uint32                 `protobuf:"varint,2,opt,name=tenant,proto3" json:"tenant,omitempty"`
+	Asks          []byte                 `protobuf:"bytes,3,opt,name=asks,proto3" json:"asks,omitempty"` // An encoded kith.v1.PeerAsks.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReadAsks) Reset() {
+	*x = ReadAsks{}
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[32]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReadAsks) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReadAsks) ProtoMessage() {}
+
+func (x *ReadAsks) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[32]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReadAsks.ProtoReflect.Descriptor instead.
+func (*ReadAsks) Descriptor() ([]byte, []int) {
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{32}
+}
+
+func (x *ReadAsks) GetShards() *ShardRange {
+	if x != nil {
+		return x.Shards
+	}
+	return nil
+}
+
+func (x *ReadAsks) GetTenant() uint32 {
+	if x != nil {
+		return x.Tenant
+	}
+	return 0
+}
+
+func (x *ReadAsks) GetAsks() []byte {
+	if x != nil {
+		return x.Asks
+	}
+	return nil
+}
+
+// ReadRows reads a page of the rows with keys in [lower, upper).
+type ReadRows struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Shards        *ShardRange            `protobuf:"bytes,1,opt,name=shards,proto3" json:"shards,omitempty"` // The read fails unless the set owns exactly these.
+	Lower         []byte                 `protobuf:"bytes,2,opt,name=lower,proto3" json:"lower,omitempty"`
+	Upper         []byte                 `protobuf:"bytes,3,opt,name=upper,proto3" json:"upper,omitempty"`
+	Reverse       bool                   `protobuf:"varint,4,opt,name=reverse,proto3" json:"reverse,omitempty"`
+	Limit         uint32                 `protobuf:"varint,5,opt,name=limit,proto3" json:"limit,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReadRows) Reset() {
+	*x = ReadRows{}
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[33]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReadRows) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReadRows) ProtoMessage() {}
+
+func (x *ReadRows) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[33]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReadRows.ProtoReflect.Descriptor instead.
+func (*ReadRows) Descriptor() ([]byte, []int) {
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{33}
+}
+
+func (x *ReadRows) GetShards() *ShardRange {
+	if x != nil {
+		return x.Shards
+	}
+	return nil
+}
+
+func (x *ReadRows) GetLower() []byte {
+	if x != nil {
+		return x.Lower
+	}
+	return nil
+}
+
+func (x *ReadRows) GetUpper() []byte {
+	if x != nil {
+		return x.Upper
+	}
+	return nil
+}
+
+func (x *ReadRows) GetReverse() bool {
+	if x != nil {
+		return x.Reverse
+	}
+	return false
+}
+
+func (x *ReadRows) GetLimit() uint32 {
+	if x != nil {
+		return x.Limit
+	}
+	return 0
+}
+
 type ReadEvents struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Log           *pb.PeerRef            `protobuf:"bytes,1,opt,name=log,proto3" json:"log,omitempty"`
@@ -1719,7 +2347,7 @@ type ReadEvents struct {
 
 func (x *ReadEvents) Reset() {
 	*x = ReadEvents{}
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[25]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1731,7 +2359,7 @@ func (x *ReadEvents) String() string {
 func (*ReadEvents) ProtoMessage() {}
 
 func (x *ReadEvents) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[25]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1744,7 +2372,7 @@ func (x *ReadEvents) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadEvents.ProtoReflect.Descriptor instead.
 func (*ReadEvents) Descriptor() ([]byte, []int) {
-	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{25}
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ReadEvents) GetLog() *pb.PeerRef {
@@ -1775,17 +2403,20 @@ type ReadResult struct {
 	Error         *pb.ErrorInfo          `protobuf:"bytes,3,opt,name=error,proto3" json:"error,omitempty"`  // If set, the fields below are absent.
 	Query         *pb.PeerOutcome        `protobuf:"bytes,4,opt,name=query,proto3" json:"query,omitempty"`
 	Positions     []*Position            `protobuf:"bytes,5,rep,name=positions,proto3" json:"positions,omitempty"`
-	More          bool                   `protobuf:"varint,6,opt,name=more,proto3" json:"more,omitempty"`    // Positions or events were omitted.
+	More          bool                   `protobuf:"varint,6,opt,name=more,proto3" json:"more,omitempty"`    // Positions, events or rows were omitted.
 	Events        [][]byte               `protobuf:"bytes,7,rep,name=events,proto3" json:"events,omitempty"` // Each is an encoded kith.v1.PeerEvent.
 	Through       uint64                 `protobuf:"varint,8,opt,name=through,proto3" json:"through,omitempty"`
 	Hidden        uint32                 `protobuf:"varint,9,opt,name=hidden,proto3" json:"hidden,omitempty"`
+	Elsewhere     []*Subscription        `protobuf:"bytes,10,rep,name=elsewhere,proto3" json:"elsewhere,omitempty"` // See entity.InitialPositions.
+	Rows          []byte                 `protobuf:"bytes,11,opt,name=rows,proto3" json:"rows,omitempty"`           // In the format of kith.v1.PeerEntry.writes.
+	Target        *pb.PeerRef            `protobuf:"bytes,12,opt,name=target,proto3" json:"target,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ReadResult) Reset() {
 	*x = ReadResult{}
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[26]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1797,7 +2428,7 @@ func (x *ReadResult) String() string {
 func (*ReadResult) ProtoMessage() {}
 
 func (x *ReadResult) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[26]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1810,7 +2441,7 @@ func (x *ReadResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadResult.ProtoReflect.Descriptor instead.
 func (*ReadResult) Descriptor() ([]byte, []int) {
-	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{26}
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ReadResult) GetId() uint64 {
@@ -1876,6 +2507,27 @@ func (x *ReadResult) GetHidden() uint32 {
 	return 0
 }
 
+func (x *ReadResult) GetElsewhere() []*Subscription {
+	if x != nil {
+		return x.Elsewhere
+	}
+	return nil
+}
+
+func (x *ReadResult) GetRows() []byte {
+	if x != nil {
+		return x.Rows
+	}
+	return nil
+}
+
+func (x *ReadResult) GetTarget() *pb.PeerRef {
+	if x != nil {
+		return x.Target
+	}
+	return nil
+}
+
 // Position is an entity.Position.
 type Position struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1890,13 +2542,14 @@ type Position struct {
 	JoinSeq       uint64                 `protobuf:"varint,9,opt,name=join_seq,json=joinSeq,proto3" json:"join_seq,omitempty"`
 	Error         *pb.ErrorInfo          `protobuf:"bytes,10,opt,name=error,proto3" json:"error,omitempty"`
 	RoomAccess    *RoomAccess            `protobuf:"bytes,11,opt,name=room_access,json=roomAccess,proto3" json:"room_access,omitempty"`
+	At            int64                  `protobuf:"varint,12,opt,name=at,proto3" json:"at,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Position) Reset() {
 	*x = Position{}
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[27]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1908,7 +2561,7 @@ func (x *Position) String() string {
 func (*Position) ProtoMessage() {}
 
 func (x *Position) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[27]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1921,7 +2574,7 @@ func (x *Position) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Position.ProtoReflect.Descriptor instead.
 func (*Position) Descriptor() ([]byte, []int) {
-	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{27}
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Position) GetLog() *pb.PeerRef {
@@ -2001,6 +2654,13 @@ func (x *Position) GetRoomAccess() *RoomAccess {
 	return nil
 }
 
+func (x *Position) GetAt() int64 {
+	if x != nil {
+		return x.At
+	}
+	return 0
+}
+
 type RoomAccess struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Capacity      uint32                 `protobuf:"varint,1,opt,name=capacity,proto3" json:"capacity,omitempty"`
@@ -2011,7 +2671,7 @@ type RoomAccess struct {
 
 func (x *RoomAccess) Reset() {
 	*x = RoomAccess{}
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[28]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2023,7 +2683,7 @@ func (x *RoomAccess) String() string {
 func (*RoomAccess) ProtoMessage() {}
 
 func (x *RoomAccess) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[28]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2036,7 +2696,7 @@ func (x *RoomAccess) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoomAccess.ProtoReflect.Descriptor instead.
 func (*RoomAccess) Descriptor() ([]byte, []int) {
-	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{28}
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *RoomAccess) GetCapacity() uint32 {
@@ -2060,7 +2720,14 @@ const file_actors_cluster_clusterpb_cluster_proto_rawDesc = "" +
 	"&actors/cluster/clusterpb/cluster.proto\x12\fkith.cluster\x1a\x16actors/pb/kernel.proto\x1a\x14actors/pb/peer.proto\"\a\n" +
 	"\x05Empty\"\x1b\n" +
 	"\x05Chunk\x12\x12\n" +
-	"\x04data\x18\x01 \x01(\fR\x04data\"\x97\x01\n" +
+	"\x04data\x18\x01 \x01(\fR\x04data\"3\n" +
+	"\vRaftMessage\x12\x12\n" +
+	"\x04data\x18\x01 \x01(\fR\x04data\x12\x10\n" +
+	"\x03set\x18\x02 \x01(\x04R\x03set\"4\n" +
+	"\n" +
+	"ShardRange\x12\x14\n" +
+	"\x05first\x18\x01 \x01(\rR\x05first\x12\x10\n" +
+	"\x03end\x18\x02 \x01(\rR\x03end\"\x97\x01\n" +
 	"\vJoinRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x18\n" +
@@ -2111,7 +2778,26 @@ const file_actors_cluster_clusterpb_cluster_proto_rawDesc = "" +
 	"\x04seen\x18\x02 \x01(\x04R\x04seen\x12\x12\n" +
 	"\x04call\x18\x03 \x01(\fR\x04call\"(\n" +
 	"\x10CommandsAccepted\x12\x14\n" +
-	"\x05index\x18\x01 \x01(\x04R\x05index\":\n" +
+	"\x05index\x18\x01 \x01(\x04R\x05index\"g\n" +
+	"\tTellBatch\x120\n" +
+	"\x06sender\x18\x01 \x01(\v2\x18.kith.cluster.ShardRangeR\x06sender\x12(\n" +
+	"\x05tells\x18\x02 \x03(\v2\x12.kith.cluster.TellR\x05tells\"\xb6\x01\n" +
+	"\x04Tell\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x0e\n" +
+	"\x02op\x18\x02 \x01(\rR\x02op\x12$\n" +
+	"\x04from\x18\x03 \x01(\v2\x10.kith.v1.PeerRefR\x04from\x12 \n" +
+	"\x02to\x18\x04 \x01(\v2\x10.kith.v1.PeerRefR\x02to\x12\x16\n" +
+	"\x06number\x18\x05 \x01(\x04R\x06number\x12\x1a\n" +
+	"\breplayed\x18\x06 \x01(\bR\breplayed\x12\x12\n" +
+	"\x04call\x18\a \x01(\fR\x04call\"A\n" +
+	"\vTellResults\x122\n" +
+	"\aresults\x18\x01 \x03(\v2\x18.kith.cluster.TellResultR\aresults\"o\n" +
+	"\n" +
+	"TellResult\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x14\n" +
+	"\x05retry\x18\x02 \x01(\bR\x05retry\x12\x14\n" +
+	"\x05fault\x18\x03 \x01(\tR\x05fault\x12%\n" +
+	"\x0eexceeded_limit\x18\x04 \x01(\tR\rexceededLimit\":\n" +
 	"\x05Batch\x121\n" +
 	"\bmessages\x18\x01 \x03(\v2\x15.kith.cluster.MessageR\bmessages\"\xf6\x04\n" +
 	"\aMessage\x12\x1e\n" +
@@ -2146,11 +2832,12 @@ const file_actors_cluster_clusterpb_cluster_proto_rawDesc = "" +
 	"\tmin_index\x18\x03 \x01(\x04R\bminIndex\"=\n" +
 	"\aTenants\x12\x18\n" +
 	"\achanged\x18\x01 \x03(\fR\achanged\x12\x18\n" +
-	"\anumbers\x18\x02 \x03(\rR\anumbers\"l\n" +
+	"\anumbers\x18\x02 \x03(\rR\anumbers\"\x80\x01\n" +
 	"\x06Commit\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x1a\n" +
 	"\brevision\x18\x02 \x01(\x04R\brevision\x120\n" +
-	"\boutcomes\x18\x03 \x03(\v2\x14.kith.v1.PeerOutcomeR\boutcomes\"\xc0\x02\n" +
+	"\boutcomes\x18\x03 \x03(\v2\x14.kith.v1.PeerOutcomeR\boutcomes\x12\x12\n" +
+	"\x04sets\x18\x04 \x01(\fR\x04sets\"\xb6\x03\n" +
 	"\x04Read\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12,\n" +
 	"\x06viewer\x18\x02 \x01(\v2\x14.kith.cluster.ViewerR\x06viewer\x12\x16\n" +
@@ -2158,23 +2845,42 @@ const file_actors_cluster_clusterpb_cluster_proto_rawDesc = "" +
 	"\tpositions\x18\x04 \x01(\v2\x1b.kith.cluster.ReadPositionsH\x00R\tpositions\x12Q\n" +
 	"\x11initial_positions\x18\x05 \x01(\v2\".kith.cluster.ReadInitialPositionsH\x00R\x10initialPositions\x122\n" +
 	"\x06events\x18\x06 \x01(\v2\x18.kith.cluster.ReadEventsH\x00R\x06events\x12\x16\n" +
-	"\x05token\x18\a \x01(\fH\x00R\x05tokenB\x06\n" +
+	"\x05token\x18\a \x01(\fH\x00R\x05token\x12,\n" +
+	"\x04asks\x18\b \x01(\v2\x16.kith.cluster.ReadAsksH\x00R\x04asks\x12,\n" +
+	"\x04rows\x18\t \x01(\v2\x16.kith.cluster.ReadRowsH\x00R\x04rows\x12\x18\n" +
+	"\x06target\x18\n" +
+	" \x01(\fH\x00R\x06targetB\x06\n" +
 	"\x04kind\"L\n" +
 	"\x06Viewer\x12\x16\n" +
 	"\x06tenant\x18\x01 \x01(\rR\x06tenant\x12\x12\n" +
 	"\x04user\x18\x02 \x01(\tR\x04user\x12\x16\n" +
 	"\x06device\x18\x03 \x01(\tR\x06device\"5\n" +
 	"\rReadPositions\x12$\n" +
-	"\x04logs\x18\x01 \x03(\v2\x10.kith.v1.PeerRefR\x04logs\"u\n" +
+	"\x04logs\x18\x01 \x03(\v2\x10.kith.v1.PeerRefR\x04logs\"\xd5\x01\n" +
 	"\x14ReadInitialPositions\x12$\n" +
 	"\x04logs\x18\x01 \x03(\v2\x10.kith.v1.PeerRefR\x04logs\x12\x12\n" +
 	"\x04seqs\x18\x02 \x03(\x04R\x04seqs\x12#\n" +
-	"\rtells_pending\x18\x03 \x01(\bR\ftellsPending\"\\\n" +
+	"\rtells_pending\x18\x03 \x01(\bR\ftellsPending\x12\x1c\n" +
+	"\tcontinued\x18\x04 \x01(\bR\tcontinued\x12@\n" +
+	"\rsubscriptions\x18\x05 \x03(\v2\x1a.kith.cluster.SubscriptionR\rsubscriptions\"M\n" +
+	"\fSubscription\x12\"\n" +
+	"\x03log\x18\x01 \x01(\v2\x10.kith.v1.PeerRefR\x03log\x12\x19\n" +
+	"\bjoin_seq\x18\x02 \x01(\x04R\ajoinSeq\"h\n" +
+	"\bReadAsks\x120\n" +
+	"\x06shards\x18\x01 \x01(\v2\x18.kith.cluster.ShardRangeR\x06shards\x12\x16\n" +
+	"\x06tenant\x18\x02 \x01(\rR\x06tenant\x12\x12\n" +
+	"\x04asks\x18\x03 \x01(\fR\x04asks\"\x98\x01\n" +
+	"\bReadRows\x120\n" +
+	"\x06shards\x18\x01 \x01(\v2\x18.kith.cluster.ShardRangeR\x06shards\x12\x14\n" +
+	"\x05lower\x18\x02 \x01(\fR\x05lower\x12\x14\n" +
+	"\x05upper\x18\x03 \x01(\fR\x05upper\x12\x18\n" +
+	"\areverse\x18\x04 \x01(\bR\areverse\x12\x14\n" +
+	"\x05limit\x18\x05 \x01(\rR\x05limit\"\\\n" +
 	"\n" +
 	"ReadEvents\x12\"\n" +
 	"\x03log\x18\x01 \x01(\v2\x10.kith.v1.PeerRefR\x03log\x12\x14\n" +
 	"\x05after\x18\x02 \x01(\x04R\x05after\x12\x14\n" +
-	"\x05limit\x18\x03 \x01(\rR\x05limit\"\x9c\x02\n" +
+	"\x05limit\x18\x03 \x01(\rR\x05limit\"\x94\x03\n" +
 	"\n" +
 	"ReadResult\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x14\n" +
@@ -2185,7 +2891,11 @@ const file_actors_cluster_clusterpb_cluster_proto_rawDesc = "" +
 	"\x04more\x18\x06 \x01(\bR\x04more\x12\x16\n" +
 	"\x06events\x18\a \x03(\fR\x06events\x12\x18\n" +
 	"\athrough\x18\b \x01(\x04R\athrough\x12\x16\n" +
-	"\x06hidden\x18\t \x01(\rR\x06hidden\"\xde\x02\n" +
+	"\x06hidden\x18\t \x01(\rR\x06hidden\x128\n" +
+	"\telsewhere\x18\n" +
+	" \x03(\v2\x1a.kith.cluster.SubscriptionR\telsewhere\x12\x12\n" +
+	"\x04rows\x18\v \x01(\fR\x04rows\x12(\n" +
+	"\x06target\x18\f \x01(\v2\x10.kith.v1.PeerRefR\x06target\"\xee\x02\n" +
 	"\bPosition\x12\"\n" +
 	"\x03log\x18\x01 \x01(\v2\x10.kith.v1.PeerRefR\x03log\x12\x12\n" +
 	"\x04head\x18\x02 \x01(\x04R\x04head\x12\x14\n" +
@@ -2199,19 +2909,21 @@ const file_actors_cluster_clusterpb_cluster_proto_rawDesc = "" +
 	"\x05error\x18\n" +
 	" \x01(\v2\x12.kith.v1.ErrorInfoR\x05error\x129\n" +
 	"\vroom_access\x18\v \x01(\v2\x18.kith.cluster.RoomAccessR\n" +
-	"roomAccess\"B\n" +
+	"roomAccess\x12\x0e\n" +
+	"\x02at\x18\f \x01(\x03R\x02at\"B\n" +
 	"\n" +
 	"RoomAccess\x12\x1a\n" +
 	"\bcapacity\x18\x01 \x01(\rR\bcapacity\x12\x18\n" +
-	"\ablocked\x18\x02 \x03(\x06R\ablocked2\xb9\x06\n" +
+	"\ablocked\x18\x02 \x03(\x06R\ablocked2\x80\a\n" +
 	"\aCluster\x12=\n" +
 	"\x04Join\x12\x19.kith.cluster.JoinRequest\x1a\x1a.kith.cluster.JoinResponse\x129\n" +
 	"\x05Probe\x12\x13.kith.cluster.Empty\x1a\x1b.kith.cluster.ProbeResponse\x12C\n" +
-	"\x06Invoke\x12\x1b.kith.cluster.InvokeRequest\x1a\x1c.kith.cluster.InvokeResponse\x124\n" +
-	"\x04Raft\x12\x13.kith.cluster.Chunk\x1a\x13.kith.cluster.Empty(\x010\x01\x12@\n" +
+	"\x06Invoke\x12\x1b.kith.cluster.InvokeRequest\x1a\x1c.kith.cluster.InvokeResponse\x12:\n" +
+	"\x04Raft\x12\x19.kith.cluster.RaftMessage\x1a\x13.kith.cluster.Empty(\x010\x01\x12@\n" +
 	"\bSnapshot\x12\x1d.kith.cluster.SnapshotRequest\x1a\x13.kith.cluster.Chunk0\x01\x126\n" +
 	"\x06Gossip\x12\x13.kith.cluster.Batch\x1a\x13.kith.cluster.Empty(\x010\x01\x12J\n" +
-	"\bCommands\x12\x1a.kith.cluster.CommandBatch\x1a\x1e.kith.cluster.CommandsAccepted(\x010\x01\x124\n" +
+	"\bCommands\x12\x1a.kith.cluster.CommandBatch\x1a\x1e.kith.cluster.CommandsAccepted(\x010\x01\x12?\n" +
+	"\x05Tells\x12\x17.kith.cluster.TellBatch\x1a\x19.kith.cluster.TellResults(\x010\x01\x124\n" +
 	"\x04Feed\x12\x13.kith.cluster.Batch\x1a\x13.kith.cluster.Batch(\x010\x01\x126\n" +
 	"\x06Tunnel\x12\x13.kith.cluster.Chunk\x1a\x13.kith.cluster.Chunk(\x010\x01\x12B\n" +
 	"\tPutObject\x12\x1e.kith.cluster.PutObjectRequest\x1a\x13.kith.cluster.Empty(\x01\x12B\n" +
@@ -2231,101 +2943,125 @@ func file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP() []byte {
 	return file_actors_cluster_clusterpb_cluster_proto_rawDescData
 }
 
-var file_actors_cluster_clusterpb_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 30)
+var file_actors_cluster_clusterpb_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 39)
 var file_actors_cluster_clusterpb_cluster_proto_goTypes = []any{
 	(*Empty)(nil),                // 0: kith.cluster.Empty
 	(*Chunk)(nil),                // 1: kith.cluster.Chunk
-	(*JoinRequest)(nil),          // 2: kith.cluster.JoinRequest
-	(*JoinResponse)(nil),         // 3: kith.cluster.JoinResponse
-	(*ProbeResponse)(nil),        // 4: kith.cluster.ProbeResponse
-	(*InvokeRequest)(nil),        // 5: kith.cluster.InvokeRequest
-	(*InvokeResponse)(nil),       // 6: kith.cluster.InvokeResponse
-	(*SnapshotRequest)(nil),      // 7: kith.cluster.SnapshotRequest
-	(*PutObjectRequest)(nil),     // 8: kith.cluster.PutObjectRequest
-	(*GetObjectRequest)(nil),     // 9: kith.cluster.GetObjectRequest
-	(*DeleteObjectRequest)(nil),  // 10: kith.cluster.DeleteObjectRequest
-	(*CommandBatch)(nil),         // 11: kith.cluster.CommandBatch
-	(*Command)(nil),              // 12: kith.cluster.Command
-	(*CommandsAccepted)(nil),     // 13: kith.cluster.CommandsAccepted
-	(*Batch)(nil),                // 14: kith.cluster.Batch
-	(*Message)(nil),              // 15: kith.cluster.Message
-	(*Presence)(nil),             // 16: kith.cluster.Presence
-	(*Signals)(nil),              // 17: kith.cluster.Signals
-	(*Subscribe)(nil),            // 18: kith.cluster.Subscribe
-	(*Tenants)(nil),              // 19: kith.cluster.Tenants
-	(*Commit)(nil),               // 20: kith.cluster.Commit
-	(*Read)(nil),                 // 21: kith.cluster.Read
-	(*Viewer)(nil),               // 22: kith.cluster.Viewer
-	(*ReadPositions)(nil),        // 23: kith.cluster.ReadPositions
-	(*ReadInitialPositions)(nil), // 24: kith.cluster.ReadInitialPositions
-	(*ReadEvents)(nil),           // 25: kith.cluster.ReadEvents
-	(*ReadResult)(nil),           // 26: kith.cluster.ReadResult
-	(*Position)(nil),             // 27: kith.cluster.Position
-	(*RoomAccess)(nil),           // 28: kith.cluster.RoomAccess
-	nil,                          // 29: kith.cluster.JoinResponse.FilesEntry
-	(*pb.PeerOutcome)(nil),       // 30: kith.v1.PeerOutcome
-	(*pb.PeerRef)(nil),           // 31: kith.v1.PeerRef
-	(*pb.ErrorInfo)(nil),         // 32: kith.v1.ErrorInfo
+	(*RaftMessage)(nil),          // 2: kith.cluster.RaftMessage
+	(*ShardRange)(nil),           // 3: kith.cluster.ShardRange
+	(*JoinRequest)(nil),          // 4: kith.cluster.JoinRequest
+	(*JoinResponse)(nil),         // 5: kith.cluster.JoinResponse
+	(*ProbeResponse)(nil),        // 6: kith.cluster.ProbeResponse
+	(*InvokeRequest)(nil),        // 7: kith.cluster.InvokeRequest
+	(*InvokeResponse)(nil),       // 8: kith.cluster.InvokeResponse
+	(*SnapshotRequest)(nil),      // 9: kith.cluster.SnapshotRequest
+	(*PutObjectRequest)(nil),     // 10: kith.cluster.PutObjectRequest
+	(*GetObjectRequest)(nil),     // 11: kith.cluster.GetObjectRequest
+	(*DeleteObjectRequest)(nil),  // 12: kith.cluster.DeleteObjectRequest
+	(*CommandBatch)(nil),         // 13: kith.cluster.CommandBatch
+	(*Command)(nil),              // 14: kith.cluster.Command
+	(*CommandsAccepted)(nil),     // 15: kith.cluster.CommandsAccepted
+	(*TellBatch)(nil),            // 16: kith.cluster.TellBatch
+	(*Tell)(nil),                 // 17: kith.cluster.Tell
+	(*TellResults)(nil),          // 18: kith.cluster.TellResults
+	(*TellResult)(nil),           // 19: kith.cluster.TellResult
+	(*Batch)(nil),                // 20: kith.cluster.Batch
+	(*Message)(nil),              // 21: kith.cluster.Message
+	(*Presence)(nil),             // 22: kith.cluster.Presence
+	(*Signals)(nil),              // 23: kith.cluster.Signals
+	(*Subscribe)(nil),            // 24: kith.cluster.Subscribe
+	(*Tenants)(nil),              // 25: kith.cluster.Tenants
+	(*Commit)(nil),               // 26: kith.cluster.Commit
+	(*Read)(nil),                 // 27: kith.cluster.Read
+	(*Viewer)(nil),               // 28: kith.cluster.Viewer
+	(*ReadPositions)(nil),        // 29: kith.cluster.ReadPositions
+	(*ReadInitialPositions)(nil), // 30: kith.cluster.ReadInitialPositions
+	(*Subscription)(nil),         // 31: kith.cluster.Subscription
+	(*ReadAsks)(nil),             // 32: kith.cluster.ReadAsks
+	(*ReadRows)(nil),             // 33: kith.cluster.ReadRows
+	(*ReadEvents)(nil),           // 34: kith.cluster.ReadEvents
+	(*ReadResult)(nil),           // 35: kith.cluster.ReadResult
+	(*Position)(nil),             // 36: kith.cluster.Position
+	(*RoomAccess)(nil),           // 37: kith.cluster.RoomAccess
+	nil,                          // 38: kith.cluster.JoinResponse.FilesEntry
+	(*pb.PeerRef)(nil),           // 39: kith.v1.PeerRef
+	(*pb.PeerOutcome)(nil),       // 40: kith.v1.PeerOutcome
+	(*pb.ErrorInfo)(nil),         // 41: kith.v1.ErrorInfo
 }
 var file_actors_cluster_clusterpb_cluster_proto_depIdxs = []int32{
-	29, // 0: kith.cluster.JoinResponse.files:type_name -> kith.cluster.JoinResponse.FilesEntry
-	12, // 1: kith.cluster.CommandBatch.commands:type_name -> kith.cluster.Command
-	15, // 2: kith.cluster.Batch.messages:type_name -> kith.cluster.Message
-	16, // 3: kith.cluster.Message.presence:type_name -> kith.cluster.Presence
-	0,  // 4: kith.cluster.Message.presence_complete:type_name -> kith.cluster.Empty
-	17, // 5: kith.cluster.Message.signals:type_name -> kith.cluster.Signals
-	18, // 6: kith.cluster.Message.subscribe:type_name -> kith.cluster.Subscribe
-	0,  // 7: kith.cluster.Message.unsubscribe:type_name -> kith.cluster.Empty
-	21, // 8: kith.cluster.Message.read:type_name -> kith.cluster.Read
-	19, // 9: kith.cluster.Message.tenants:type_name -> kith.cluster.Tenants
-	20, // 10: kith.cluster.Message.commit:type_name -> kith.cluster.Commit
-	0,  // 11: kith.cluster.Message.signals_lost:type_name -> kith.cluster.Empty
-	26, // 12: kith.cluster.Message.read_result:type_name -> kith.cluster.ReadResult
-	30, // 13: kith.cluster.Commit.outcomes:type_name -> kith.v1.PeerOutcome
-	22, // 14: kith.cluster.Read.viewer:type_name -> kith.cluster.Viewer
-	23, // 15: kith.cluster.Read.positions:type_name -> kith.cluster.ReadPositions
-	24, // 16: kith.cluster.Read.initial_positions:type_name -> kith.cluster.ReadInitialPositions
-	25, // 17: kith.cluster.Read.events:type_name -> kith.cluster.ReadEvents
-	31, // 18: kith.cluster.ReadPositions.logs:type_name -> kith.v1.PeerRef
-	31, // 19: kith.cluster.ReadInitialPositions.logs:type_name -> kith.v1.PeerRef
-	31, // 20: kith.cluster.ReadEvents.log:type_name -> kith.v1.PeerRef
-	32, // 21: kith.cluster.ReadResult.error:type_name -> kith.v1.ErrorInfo
-	30, // 22: kith.cluster.ReadResult.query:type_name -> kith.v1.PeerOutcome
-	27, // 23: kith.cluster.ReadResult.positions:type_name -> kith.cluster.Position
-	31, // 24: kith.cluster.Position.log:type_name -> kith.v1.PeerRef
-	32, // 25: kith.cluster.Position.error:type_name -> kith.v1.ErrorInfo
-	28, // 26: kith.cluster.Position.room_access:type_name -> kith.cluster.RoomAccess
-	2,  // 27: kith.cluster.Cluster.Join:input_type -> kith.cluster.JoinRequest
-	0,  // 28: kith.cluster.Cluster.Probe:input_type -> kith.cluster.Empty
-	5,  // 29: kith.cluster.Cluster.Invoke:input_type -> kith.cluster.InvokeRequest
-	1,  // 30: kith.cluster.Cluster.Raft:input_type -> kith.cluster.Chunk
-	7,  // 31: kith.cluster.Cluster.Snapshot:input_type -> kith.cluster.SnapshotRequest
-	14, // 32: kith.cluster.Cluster.Gossip:input_type -> kith.cluster.Batch
-	11, // 33: kith.cluster.Cluster.Commands:input_type -> kith.cluster.CommandBatch
-	14, // 34: kith.cluster.Cluster.Feed:input_type -> kith.cluster.Batch
-	1,  // 35: kith.cluster.Cluster.Tunnel:input_type -> kith.cluster.Chunk
-	8,  // 36: kith.cluster.Cluster.PutObject:input_type -> kith.cluster.PutObjectRequest
-	9,  // 37: kith.cluster.Cluster.GetObject:input_type -> kith.cluster.GetObjectRequest
-	10, // 38: kith.cluster.Cluster.DeleteObject:input_type -> kith.cluster.DeleteObjectRequest
-	0,  // 39: kith.cluster.Cluster.SyncFiles:input_type -> kith.cluster.Empty
-	3,  // 40: kith.cluster.Cluster.Join:output_type -> kith.cluster.JoinResponse
-	4,  // 41: kith.cluster.Cluster.Probe:output_type -> kith.cluster.ProbeResponse
-	6,  // 42: kith.cluster.Cluster.Invoke:output_type -> kith.cluster.InvokeResponse
-	0,  // 43: kith.cluster.Cluster.Raft:output_type -> kith.cluster.Empty
-	1,  // 44: kith.cluster.Cluster.Snapshot:output_type -> kith.cluster.Chunk
-	0,  // 45: kith.cluster.Cluster.Gossip:output_type -> kith.cluster.Empty
-	13, // 46: kith.cluster.Cluster.Commands:output_type -> kith.cluster.CommandsAccepted
-	14, // 47: kith.cluster.Cluster.Feed:output_type -> kith.cluster.Batch
-	1,  // 48: kith.cluster.Cluster.Tunnel:output_type -> kith.cluster.Chunk
-	0,  // 49: kith.cluster.Cluster.PutObject:output_type -> kith.cluster.Empty
-	1,  // 50: kith.cluster.Cluster.GetObject:output_type -> kith.cluster.Chunk
-	0,  // 51: kith.cluster.Cluster.DeleteObject:output_type -> kith.cluster.Empty
-	0,  // 52: kith.cluster.Cluster.SyncFiles:output_type -> kith.cluster.Empty
-	40, // [40:53] is the sub-list for method output_type
-	27, // [27:40] is the sub-list for method input_type
-	27, // [27:27] is the sub-list for extension type_name
-	27, // [27:27] is the sub-list for extension extendee
-	0,  // [0:27] is the sub-list for field type_name
+	38, // 0: kith.cluster.JoinResponse.files:type_name -> kith.cluster.JoinResponse.FilesEntry
+	14, // 1: kith.cluster.CommandBatch.commands:type_name -> kith.cluster.Command
+	3,  // 2: kith.cluster.TellBatch.sender:type_name -> kith.cluster.ShardRange
+	17, // 3: kith.cluster.TellBatch.tells:type_name -> kith.cluster.Tell
+	39, // 4: kith.cluster.Tell.from:type_name -> kith.v1.PeerRef
+	39, // 5: kith.cluster.Tell.to:type_name -> kith.v1.PeerRef
+	19, // 6: kith.cluster.TellResults.results:type_name -> kith.cluster.TellResult
+	21, // 7: kith.cluster.Batch.messages:type_name -> kith.cluster.Message
+	22, // 8: kith.cluster.Message.presence:type_name -> kith.cluster.Presence
+	0,  // 9: kith.cluster.Message.presence_complete:type_name -> kith.cluster.Empty
+	23, // 10: kith.cluster.Message.signals:type_name -> kith.cluster.Signals
+	24, // 11: kith.cluster.Message.subscribe:type_name -> kith.cluster.Subscribe
+	0,  // 12: kith.cluster.Message.unsubscribe:type_name -> kith.cluster.Empty
+	27, // 13: kith.cluster.Message.read:type_name -> kith.cluster.Read
+	25, // 14: kith.cluster.Message.tenants:type_name -> kith.cluster.Tenants
+	26, // 15: kith.cluster.Message.commit:type_name -> kith.cluster.Commit
+	0,  // 16: kith.cluster.Message.signals_lost:type_name -> kith.cluster.Empty
+	35, // 17: kith.cluster.Message.read_result:type_name -> kith.cluster.ReadResult
+	40, // 18: kith.cluster.Commit.outcomes:type_name -> kith.v1.PeerOutcome
+	28, // 19: kith.cluster.Read.viewer:type_name -> kith.cluster.Viewer
+	29, // 20: kith.cluster.Read.positions:type_name -> kith.cluster.ReadPositions
+	30, // 21: kith.cluster.Read.initial_positions:type_name -> kith.cluster.ReadInitialPositions
+	34, // 22: kith.cluster.Read.events:type_name -> kith.cluster.ReadEvents
+	32, // 23: kith.cluster.Read.asks:type_name -> kith.cluster.ReadAsks
+	33, // 24: kith.cluster.Read.rows:type_name -> kith.cluster.ReadRows
+	39, // 25: kith.cluster.ReadPositions.logs:type_name -> kith.v1.PeerRef
+	39, // 26: kith.cluster.ReadInitialPositions.logs:type_name -> kith.v1.PeerRef
+	31, // 27: kith.cluster.ReadInitialPositions.subscriptions:type_name -> kith.cluster.Subscription
+	39, // 28: kith.cluster.Subscription.log:type_name -> kith.v1.PeerRef
+	3,  // 29: kith.cluster.ReadAsks.shards:type_name -> kith.cluster.ShardRange
+	3,  // 30: kith.cluster.ReadRows.shards:type_name -> kith.cluster.ShardRange
+	39, // 31: kith.cluster.ReadEvents.log:type_name -> kith.v1.PeerRef
+	41, // 32: kith.cluster.ReadResult.error:type_name -> kith.v1.ErrorInfo
+	40, // 33: kith.cluster.ReadResult.query:type_name -> kith.v1.PeerOutcome
+	36, // 34: kith.cluster.ReadResult.positions:type_name -> kith.cluster.Position
+	31, // 35: kith.cluster.ReadResult.elsewhere:type_name -> kith.cluster.Subscription
+	39, // 36: kith.cluster.ReadResult.target:type_name -> kith.v1.PeerRef
+	39, // 37: kith.cluster.Position.log:type_name -> kith.v1.PeerRef
+	41, // 38: kith.cluster.Position.error:type_name -> kith.v1.ErrorInfo
+	37, // 39: kith.cluster.Position.room_access:type_name -> kith.cluster.RoomAccess
+	4,  // 40: kith.cluster.Cluster.Join:input_type -> kith.cluster.JoinRequest
+	0,  // 41: kith.cluster.Cluster.Probe:input_type -> kith.cluster.Empty
+	7,  // 42: kith.cluster.Cluster.Invoke:input_type -> kith.cluster.InvokeRequest
+	2,  // 43: kith.cluster.Cluster.Raft:input_type -> kith.cluster.RaftMessage
+	9,  // 44: kith.cluster.Cluster.Snapshot:input_type -> kith.cluster.SnapshotRequest
+	20, // 45: kith.cluster.Cluster.Gossip:input_type -> kith.cluster.Batch
+	13, // 46: kith.cluster.Cluster.Commands:input_type -> kith.cluster.CommandBatch
+	16, // 47: kith.cluster.Cluster.Tells:input_type -> kith.cluster.TellBatch
+	20, // 48: kith.cluster.Cluster.Feed:input_type -> kith.cluster.Batch
+	1,  // 49: kith.cluster.Cluster.Tunnel:input_type -> kith.cluster.Chunk
+	10, // 50: kith.cluster.Cluster.PutObject:input_type -> kith.cluster.PutObjectRequest
+	11, // 51: kith.cluster.Cluster.GetObject:input_type -> kith.cluster.GetObjectRequest
+	12, // 52: kith.cluster.Cluster.DeleteObject:input_type -> kith.cluster.DeleteObjectRequest
+	0,  // 53: kith.cluster.Cluster.SyncFiles:input_type -> kith.cluster.Empty
+	5,  // 54: kith.cluster.Cluster.Join:output_type -> kith.cluster.JoinResponse
+	6,  // 55: kith.cluster.Cluster.Probe:output_type -> kith.cluster.ProbeResponse
+	8,  // 56: kith.cluster.Cluster.Invoke:output_type -> kith.cluster.InvokeResponse
+	0,  // 57: kith.cluster.Cluster.Raft:output_type -> kith.cluster.Empty
+	1,  // 58: kith.cluster.Cluster.Snapshot:output_type -> kith.cluster.Chunk
+	0,  // 59: kith.cluster.Cluster.Gossip:output_type -> kith.cluster.Empty
+	15, // 60: kith.cluster.Cluster.Commands:output_type -> kith.cluster.CommandsAccepted
+	18, // 61: kith.cluster.Cluster.Tells:output_type -> kith.cluster.TellResults
+	20, // 62: kith.cluster.Cluster.Feed:output_type -> kith.cluster.Batch
+	1,  // 63: kith.cluster.Cluster.Tunnel:output_type -> kith.cluster.Chunk
+	0,  // 64: kith.cluster.Cluster.PutObject:output_type -> kith.cluster.Empty
+	1,  // 65: kith.cluster.Cluster.GetObject:output_type -> kith.cluster.Chunk
+	0,  // 66: kith.cluster.Cluster.DeleteObject:output_type -> kith.cluster.Empty
+	0,  // 67: kith.cluster.Cluster.SyncFiles:output_type -> kith.cluster.Empty
+	54, // [54:68] is the sub-list for method output_type
+	40, // [40:54] is the sub-list for method input_type
+	40, // [40:40] is the sub-list for extension type_name
+	40, // [40:40] is the sub-list for extension extendee
+	0,  // [0:40] is the sub-list for field type_name
 }
 
 func init() { file_actors_cluster_clusterpb_cluster_proto_init() }
@@ -2333,7 +3069,7 @@ func file_actors_cluster_clusterpb_cluster_proto_init() {
 	if File_actors_cluster_clusterpb_cluster_proto != nil {
 		return
 	}
-	file_actors_cluster_clusterpb_cluster_proto_msgTypes[15].OneofWrappers = []any{
+	file_actors_cluster_clusterpb_cluster_proto_msgTypes[21].OneofWrappers = []any{
 		(*Message_Heartbeat)(nil),
 		(*Message_Presence)(nil),
 		(*Message_PresenceComplete)(nil),
@@ -2347,12 +3083,15 @@ func file_actors_cluster_clusterpb_cluster_proto_init() {
 		(*Message_SignalsLost)(nil),
 		(*Message_ReadResult)(nil),
 	}
-	file_actors_cluster_clusterpb_cluster_proto_msgTypes[21].OneofWrappers = []any{
+	file_actors_cluster_clusterpb_cluster_proto_msgTypes[27].OneofWrappers = []any{
 		(*Read_Query)(nil),
 		(*Read_Positions)(nil),
 		(*Read_InitialPositions)(nil),
 		(*Read_Events)(nil),
 		(*Read_Token)(nil),
+		(*Read_Asks)(nil),
+		(*Read_Rows)(nil),
+		(*Read_Target)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -2360,7 +3099,7 @@ func file_actors_cluster_clusterpb_cluster_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_cluster_clusterpb_cluster_proto_rawDesc), len(file_actors_cluster_clusterpb_cluster_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   30,
+			NumMessages:   39,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -34,7 +34,7 @@ type ClusterClient interface {
 	Probe(ctx context.Context, in *Empty, opts ...grpc.CallOption) (*ProbeResponse, error)
 	// Invoke runs a management procedure, such as removing a node.
 	Invoke(ctx context.Context, in *InvokeRequest, opts ...grpc.CallOption) (*InvokeResponse, error)
-	// Raft carries messages of go.etcd.io/raft. Each chunk is one encoded raftpb.Message.
+	// Raft carries messages of go.etcd.io/raft. It connects the nodes of one replica set.
 	Raft(ctx context.Context, opts ...grpc.CallOption) (Cluster_RaftClient, error)
 	// Snapshot streams a copy of the store, in the format of storage.DB.Send.
 	Snapshot(ctx context.Context, in *SnapshotRequest, opts ...grpc.CallOption) (Cluster_SnapshotClient, error)
@@ -43,7 +43,10 @@ type ClusterClient interface {
 	// Commands carries commands to the leader, in order. Their results return through the Raft log.
 	// Gateways can call it, with the methods that a connected client needs.
 	Commands(ctx context.Context, opts ...grpc.CallOption) (Cluster_CommandsClient, error)
-	// Feed is a gateway's connection to a node. Only gateways can call it.
+	// Tells carries tells from the leader of one replica set to the leader of another, in order.
+	Tells(ctx context.Context, opts ...grpc.CallOption) (Cluster_TellsClient, error)
+	// Feed connects a gateway, or a node of another replica set, to a node. The metadata "kith-set" and
+	// "kith-router" name the expected set and the caller's router.
 	Feed(ctx context.Context, opts ...grpc.CallOption) (Cluster_FeedClient, error)
 	// Tunnel carries an HTTP/1.1 connection to the node's API for one client, whose IP address is in the
 	// metadata "kith-client". Only gateways can call it.
@@ -103,7 +106,7 @@ func (c *clusterClient) Raft(ctx context.Context, opts ...grpc.CallOption) (Clus
 }
 
 type Cluster_RaftClient interface {
-	Send(*Chunk) error
+	Send(*RaftMessage) error
 	Recv() (*Empty, error)
 	grpc.ClientStream
 }
@@ -112,7 +115,7 @@ type clusterRaftClient struct {
 	grpc.ClientStream
 }
 
-func (x *clusterRaftClient) Send(m *Chunk) error {
+func (x *clusterRaftClient) Send(m *RaftMessage) error {
 	return x.ClientStream.SendMsg(m)
 }
 
@@ -218,8 +221,39 @@ func (x *clusterCommandsClient) Recv() (*CommandsAccepted, error) {
 	return m, nil
 }
 
+func (c *clusterClient) Tells(ctx context.Context, opts ...grpc.CallOption) (Cluster_TellsClient, error) {
+	stream, err := c.cc.NewStream(ctx, &Cluster_ServiceDesc.Streams[4], "/kith.cluster.Cluster/Tells", opts...)
+	if err != nil {
+		return nil, err
+	}
+	x := &clusterTellsClient{stream}
+	return x, nil
+}
+
+type Cluster_TellsClient interface {
+	Send(*TellBatch) error
+	Recv() (*TellResults, error)
+	grpc.ClientStream
+}
+
+type clusterTellsClient struct {
+	grpc.ClientStream
+}
+
+func (x *clusterTellsClient) Send(m *TellBatch) error {
+	return x.ClientStream.SendMsg(m)
+}
+
+func (x *clusterTellsClient) Recv() (*TellResults, error) {
+	m := new(TellResults)
+	if err := x.ClientStream.RecvMsg(m); err != nil {
+		return nil, err
+	}
+	return m, nil
+}
+
 func (c *clusterClient) Feed(ctx context.Context, opts ...grpc.CallOption) (Cluster_FeedClient, error) {
-	stream, err := c.cc.NewStream(ctx, &Cluster_ServiceDesc.Streams[4], "/kith.cluster.Cluster/Feed", opts...)
+	stream, err := c.cc.NewStream(ctx, &Cluster_ServiceDesc.Streams[5], "/kith.cluster.Cluster/Feed", opts...)
 	if err != nil {
 		return nil, err
 	}
@@ -250,7 +284,7 @@ func (x *clusterFeedClient) Recv() (*Batch, error) {
 }
 
 func (c *clusterClient) Tunnel(ctx context.Context, opts ...grpc.CallOption) (Cluster_TunnelClient, error) {
-	stream, err := c.cc.NewStream(ctx, &Cluster_ServiceDesc.Streams[5], "/kith.cluster.Cluster/Tunnel", opts...)
+	stream, err := c.cc.NewStream(ctx, &Cluster_ServiceDesc.Streams[6], "/kith.cluster.Cluster/Tunnel", opts...)
 	if err != nil {
 		return nil, err
 	}
@@ -281,7 +315,7 @@ func (x *clusterTunnelClient) Recv() (*Chunk, error) {
 }
 
 func (c *clusterClient) PutObject(ctx context.Context, opts ...grpc.CallOption) (Cluster_PutObjectClient, error) {
-	stream, err := c.cc.NewStream(ctx, &Cluster_ServiceDesc.Streams[6], "/kith.cluster.Cluster/PutObject", opts...)
+	stream, err := c.cc.NewStream(ctx, &Cluster_ServiceDesc.Streams[7], "/kith.cluster.Cluster/PutObject", opts...)
 	if err != nil {
 		return nil, err
 	}
@@ -315,7 +349,7 @@ func (x *clusterPutObjectClient) CloseAndRecv() (*Empty, error) {
 }
 
 func (c *clusterClient) GetObject(ctx context.Context, in *GetObjectRequest, opts ...grpc.CallOption) (Cluster_GetObjectClient, error) {
-	stream, err := c.cc.NewStream(ctx, &Cluster_ServiceDesc.Streams[7], "/kith.cluster.Cluster/GetObject", opts...)
+	stream, err := c.cc.NewStream(ctx, &Cluster_ServiceDesc.Streams[8], "/kith.cluster.Cluster/GetObject", opts...)
 	if err != nil {
 		return nil, err
 	}
@@ -374,7 +408,7 @@ type ClusterServer interface {
 	Probe(context.Context, *Empty) (*ProbeResponse, error)
 	// Invoke runs a management procedure, such as removing a node.
 	Invoke(context.Context, *InvokeRequest) (*InvokeResponse, error)
-	// Raft carries messages of go.etcd.io/raft. Each chunk is one encoded raftpb.Message.
+	// Raft carries messages of go.etcd.io/raft. It connects the nodes of one replica set.
 	Raft(Cluster_RaftServer) error
 	// Snapshot streams a copy of the store, in the format of storage.DB.Send.
 	Snapshot(*SnapshotRequest, Cluster_SnapshotServer) error
@@ -383,7 +417,10 @@ type ClusterServer interface {
 	// Commands carries commands to the leader, in order. Their results return through the Raft log.
 	// Gateways can call it, with the methods that a connected client needs.
 	Commands(Cluster_CommandsServer) error
-	// Feed is a gateway's connection to a node. Only gateways can call it.
+	// Tells carries tells from the leader of one replica set to the leader of another, in order.
+	Tells(Cluster_TellsServer) error
+	// Feed connects a gateway, or a node of another replica set, to a node. The metadata "kith-set" and
+	// "kith-router" name the expected set and the caller's router.
 	Feed(Cluster_FeedServer) error
 	// Tunnel carries an HTTP/1.1 connection to the node's API for one client, whose IP address is in the
 	// metadata "kith-client". Only gateways can call it.
@@ -423,6 +460,9 @@ func (UnimplementedClusterServer) Gossip(Cluster_GossipServer) error {
 }
 func (UnimplementedClusterServer) Commands(Cluster_CommandsServer) error {
 	return status.Errorf(codes.Unimplemented, "method Commands not implemented")
+}
+func (UnimplementedClusterServer) Tells(Cluster_TellsServer) error {
+	return status.Errorf(codes.Unimplemented, "method Tells not implemented")
 }
 func (UnimplementedClusterServer) Feed(Cluster_FeedServer) error {
 	return status.Errorf(codes.Unimplemented, "method Feed not implemented")
@@ -515,7 +555,7 @@ func _Cluster_Raft_Handler(srv interface{}, stream grpc.ServerStream) error {
 
 type Cluster_RaftServer interface {
 	Send(*Empty) error
-	Recv() (*Chunk, error)
+	Recv() (*RaftMessage, error)
 	grpc.ServerStream
 }
 
@@ -527,8 +567,8 @@ func (x *clusterRaftServer) Send(m *Empty) error {
 	return x.ServerStream.SendMsg(m)
 }
 
-func (x *clusterRaftServer) Recv() (*Chunk, error) {
-	m := new(Chunk)
+func (x *clusterRaftServer) Recv() (*RaftMessage, error) {
+	m := new(RaftMessage)
 	if err := x.ServerStream.RecvMsg(m); err != nil {
 		return nil, err
 	}
@@ -602,6 +642,32 @@ func (x *clusterCommandsServer) Send(m *CommandsAccepted) error {
 
 func (x *clusterCommandsServer) Recv() (*CommandBatch, error) {
 	m := new(CommandBatch)
+	if err := x.ServerStream.RecvMsg(m); err != nil {
+		return nil, err
+	}
+	return m, nil
+}
+
+func _Cluster_Tells_Handler(srv interface{}, stream grpc.ServerStream) error {
+	return srv.(ClusterServer).Tells(&clusterTellsServer{stream})
+}
+
+type Cluster_TellsServer interface {
+	Send(*TellResults) error
+	Recv() (*TellBatch, error)
+	grpc.ServerStream
+}
+
+type clusterTellsServer struct {
+	grpc.ServerStream
+}
+
+func (x *clusterTellsServer) Send(m *TellResults) error {
+	return x.ServerStream.SendMsg(m)
+}
+
+func (x *clusterTellsServer) Recv() (*TellBatch, error) {
+	m := new(TellBatch)
 	if err := x.ServerStream.RecvMsg(m); err != nil {
 		return nil, err
 	}
@@ -792,6 +858,12 @@ var Cluster_ServiceDesc = grpc.ServiceDesc{
 		{
 			StreamName:    "Commands",
 			Handler:       _Cluster_Commands_Handler,
+			ServerStreams: true,
+			ClientStreams: true,
+		},
+		{
+			StreamName:    "Tells",
+			Handler:       _Cluster_Tells_Handler,
 			ServerStreams: true,
 			ClientStreams: true,
 		},

@@ -27,6 +27,7 @@ var First = EntryID{Index: 1, Term: 1}
 // and detects corruption, disk stalls and copied directories. The rows are:
 //
 //	'b'           index(8) term(8)           last compacted entry
+//	'g'           group(8)                   see Config.Group; absent if zero
 //	'h'           term(8) vote(8) commit(8)  hard state
 //	'e' index(8)  term(8) type(1) data       log entry
 //
@@ -35,6 +36,7 @@ var First = EntryID{Index: 1, Term: 1}
 type Log struct {
 	db     *storage.DB
 	mutant mutant.Switch
+	group  uint64    // owned by the writer
 	state  hardState // owned by the writer; commit may be ahead of the value on disk
 
 	mu     sync.RWMutex // guards the fields below
@@ -60,7 +62,7 @@ const (
 	entryBytes = 64
 )
 
-var beginKey, stateKey = []byte{'b'}, []byte{'h'}
+var beginKey, groupKey, stateKey = []byte{'b'}, []byte{'g'}, []byte{'h'}
 
 func entryKey(index uint64) []byte { return binary.BigEndian.AppendUint64([]byte{'e'}, index) }
 
@@ -82,6 +84,8 @@ func OpenLog(db *storage.DB) (*Log, error) {
 		switch {
 		case bytes.Equal(key, beginKey) && len(val) == 16:
 			l.begin = EntryID{uint64At(val, 0), uint64At(val, 1)}
+		case bytes.Equal(key, groupKey) && len(val) == 8:
+			l.group = uint64At(val, 0)
 		case bytes.Equal(key, stateKey) && len(val) == 24:
 			l.state = hardState{uint64At(val, 0), uint64At(val, 1), uint64At(val, 2)}
 		case bytes.Equal(key, entryKey(l.last()+1)) && len(val) > 8:
@@ -111,8 +115,27 @@ func (l *Log) reconcile(applied EntryID) error {
 		l.state.commit = max(l.state.commit, applied.Index)
 		return nil
 	}
+	return l.db.Commit(l.reset(applied))
+}
+
+// joinGroup discards the entries and the vote if they belong to another group.
+func (l *Log) joinGroup(group uint64, applied EntryID) error {
+	switch {
+	case group == l.group:
+		return nil
+	case group < l.group: // Only the state machine was rolled back, so the log's promises still count.
+		return ErrRolledBack
+	}
+	l.group, l.state = group, hardState{term: applied.Term}
+	return l.db.Commit(append(l.reset(applied), entity.Write{Key: groupKey, Val: encodeUint64s(group)}))
+}
+
+// reset empties the log, so that it starts after applied. The caller must commit the writes.
+func (l *Log) reset(applied EntryID) []entity.Write {
+	l.mu.Lock()
+	defer l.mu.Unlock()
 	l.begin, l.slots, l.cached, l.state.commit = applied, nil, 0, applied.Index
-	return l.db.Commit([]entity.Write{{Key: entryKey(0), End: entryKey(math.MaxUint64)}, l.beginRow(applied), l.stateRow()})
+	return []entity.Write{{Key: entryKey(0), End: entryKey(math.MaxUint64)}, l.beginRow(applied), l.stateRow()}
 }
 
 func (l *Log) beginRow(p EntryID) entity.Write {

@@ -37,6 +37,7 @@ type StateMachine interface {
 // Config configures a Member. Its callbacks must not block or call the Member.
 type Config struct {
 	ID      uint64
+	Group   uint64 // the group as of Applied; see ForkingStateMachine
 	Log     *Log
 	Machine StateMachine
 
@@ -45,7 +46,7 @@ type Config struct {
 	Applied          EntryID
 	Voters, Learners []uint64
 
-	Send    func(*Message)
+	Send    func(group uint64, m *Message)
 	Changed func()      // called when Status.Term, Leader or Leading changes
 	Fail    func(error) // called when the member stops with ErrBehind, ErrRolledBack or a disk error
 
@@ -85,6 +86,7 @@ type Member struct {
 	cfg             Config
 	log             raftStorage
 	writes, applies chan struct{} // wake Run's goroutines
+	writeMu         sync.Mutex    // held by Write and by fork; acquired before mu
 
 	mu        sync.Mutex // guards the fields below; see unlock
 	node      *raft.RawNode
@@ -96,12 +98,13 @@ type Member struct {
 	writing   int           // 1 plus the ticks spent in the current Write; zero when idle
 	callbacks []func()
 
-	held      []*proposal // proposals queued during a leadership transfer
-	proposed  map[uint64]*proposal
-	appended  uint64 // index of the last entry queued for writing
-	reads     readQueue
-	splitVote splitVote
-	trim      struct{ wanted, synced uint64 }
+	held       []*proposal // proposals queued during a leadership transfer
+	proposed   map[uint64]*proposal
+	appended   uint64 // index of the last entry queued for writing
+	reads      readQueue
+	splitVote  splitVote
+	campaignIn int // ticks until a forked group's first election, or zero
+	trim       struct{ wanted, synced uint64 }
 }
 
 // Status is a member's Raft state at one point in time.
@@ -116,30 +119,42 @@ type Status struct {
 // state machine is older than the start of the log.
 func Start(cfg Config) (*Member, error) {
 	cfg.Log.mutant = cfg.Mutant
-	if err := cfg.Log.reconcile(cfg.Applied); err != nil {
-		return nil, err
-	}
 	m := &Member{
 		cfg: cfg, writes: make(chan struct{}, 1), applies: make(chan struct{}, 1),
 		status: Status{Applied: cfg.Applied}, proposed: map[uint64]*proposal{}, reads: newReadQueue(),
 	}
-	m.log = raftStorage{cfg.Log, &pb.ConfState{Voters: cfg.Voters, Learners: cfg.Learners}, m.end}
-	var err error
-	m.node, err = raft.NewRawNode(&raft.Config{
+	m.log = raftStorage{Log: cfg.Log, fail: m.end}
+	m.mu.Lock()
+	if err := m.startNode(); err != nil {
+		return nil, err
+	}
+	m.unlock()
+	return m, nil
+}
+
+// startNode starts etcd's Raft at m.cfg.Applied. The caller must hold m.mu.
+func (m *Member) startNode() error {
+	cfg := &m.cfg
+	if err := cfg.Log.joinGroup(cfg.Group, cfg.Applied); err != nil {
+		return err
+	}
+	if err := cfg.Log.reconcile(cfg.Applied); err != nil {
+		return err
+	}
+	m.log.members = &pb.ConfState{Voters: cfg.Voters, Learners: cfg.Learners}
+	node, err := raft.NewRawNode(&raft.Config{
 		ID: cfg.ID, Storage: &m.log, Applied: cfg.Applied.Index, ElectionTick: electionTicks, HeartbeatTick: heartbeatTicks,
 		MaxSizePerMsg: maxMessageBytes, MaxInflightMsgs: maxInFlight, MaxInflightBytes: cacheBytes, MaxCommittedSizePerReady: cacheBytes,
 		CheckQuorum: true, PreVote: true, DisableProposalForwarding: true, AsyncStorageWrites: true, StepDownOnRemoval: true,
 		Logger: &raft.DefaultLogger{Logger: log.New(io.Discard, "", 0)}, // Raft's log messages could contain user data.
 	})
 	if err != nil {
-		return nil, fmt.Errorf("start raft: %w", err)
+		return fmt.Errorf("start raft: %w", err)
 	}
-	m.mu.Lock()
-	defer m.unlock()
-	if slices.Equal(cfg.Voters, []uint64{cfg.ID}) {
+	if m.node = node; slices.Equal(cfg.Voters, []uint64{cfg.ID}) {
 		_ = m.node.Campaign() // On failure, the election timeout triggers a retry.
 	}
-	return m, nil
+	return nil
 }
 
 // Status returns the member's current status.
@@ -158,6 +173,7 @@ func (m *Member) Tick() {
 	}
 	m.node.Tick()
 	m.tickSplitVote()
+	m.tickCampaign()
 	if m.writing > 0 {
 		if m.writing++; m.writing%stuckTicks == 0 {
 			m.transferLeadership()
@@ -171,12 +187,12 @@ func (m *Member) Tick() {
 	m.tickReads()
 }
 
-// Step processes a message from another member.
-func (m *Member) Step(msg *Message) {
+// Step processes a message from a member of the given group. It ignores the messages of other groups.
+func (m *Member) Step(group uint64, msg *Message) {
 	m.mu.Lock()
 	defer m.unlock()
 	switch kind := msg.GetType(); {
-	case m.ended, msg.GetTo() != m.cfg.ID, raft.IsLocalMsg(kind):
+	case m.ended, group != m.cfg.Group, msg.GetTo() != m.cfg.ID, raft.IsLocalMsg(kind):
 	case kind == pb.MsgHeartbeat && msg.GetTerm() >= m.status.Term && msg.GetCommit() > m.log.Last().Index:
 		m.end(ErrRolledBack)
 	default:
@@ -287,7 +303,7 @@ func (m *Member) send(msg *pb.Message) {
 	default:
 		msg.Commit = &applied
 	}
-	m.cfg.Send(msg)
+	m.cfg.Send(m.cfg.Group, msg)
 }
 
 // sendDeferred retries the deferred messages after the applied index has advanced.

@@ -43,6 +43,8 @@ func (m *Member) Run(ctx context.Context) {
 // Write persists pending entries and hard state, and performs any pending trim. It reports whether there
 // was work to do.
 func (m *Member) Write() bool {
+	m.writeMu.Lock()
+	defer m.writeMu.Unlock()
 	m.mu.Lock()
 	asked, through := m.toWrite, m.trim.synced
 	if m.ended || len(asked) == 0 && through <= m.log.LastTrimmed().Index {
@@ -95,7 +97,10 @@ func (m *Member) Apply() bool {
 	var err error
 	for _, msg := range asked {
 		for i := 0; i < len(msg.Entries) && err == nil; i++ {
-			err = m.apply(msg.Entries[i])
+			if err = m.apply(msg.Entries[i]); err == nil && m.forking() {
+				m.finish(nil, m.fork(), "start the new Raft group")
+				return true
+			}
 		}
 	}
 	if trim.wanted > trim.synced && err == nil && !m.cfg.Mutant.Is(mutant.UnsyncedTrim) {

@@ -16,7 +16,7 @@ func TestSplitVote_ResolvesBeforeElectionTimeout(t *testing.T) {
 	for _, id := range []uint64{1, 2} {
 		m, err := Start(Config{
 			ID: id, Log: newDisk(t).open(), Machine: nopMachine{}, Applied: First, Voters: []uint64{1, 2, 3},
-			Send: func(m *Message) { sent = append(sent, m) }, Changed: func() {}, Fail: func(err error) { t.Error(err) },
+			Send: func(_ uint64, m *Message) { sent = append(sent, m) }, Changed: func() {}, Fail: func(err error) { t.Error(err) },
 		})
 		if err != nil {
 			t.Fatal(err)
@@ -31,7 +31,7 @@ func TestSplitVote_ResolvesBeforeElectionTimeout(t *testing.T) {
 			sent = nil
 			for _, m := range round {
 				if to := members[m.GetTo()]; to != nil {
-					to.Step(m)
+					to.Step(0, m)
 				}
 			}
 			for _, m := range members {

@@ -80,6 +80,6 @@ func (n *Node) receive(m *raft.Message) {
 	if begin := m.GetSnapshot().GetMetadata(); m.GetType() == pb.MsgSnap && begin.GetIndex() > n.offered.Index {
 		n.offered = raft.EntryID{Index: begin.GetIndex(), Term: begin.GetTerm()}
 	}
-	n.Member.Step(m)
+	n.Member.Step(0, m)
 	n.Wake()
 }

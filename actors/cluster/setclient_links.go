@@ -6,16 +6,18 @@ import (
 	"encoding/json"
 	"errors"
 	"slices"
+	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/cespare/xxhash/v2"
+	"google.golang.org/grpc/metadata"
 
 	"kith/actors/cluster/clusterpb"
 )
 
-// A nodeLink is a gateway's connection to the node at one address. It reopens its Feed stream until it is
+// A nodeLink is a setClient's connection to the node at one address. It reopens its Feed stream until it is
 // removed.
 type nodeLink struct {
 	addr   string
@@ -26,7 +28,7 @@ type nodeLink struct {
 	lastMessage atomic.Pointer[time.Time] // or when the stream was opened
 	tunnels     atomic.Pointer[tunnelGroup]
 
-	stalledAt time.Time // when its feed last stalled; owned by Gateway.run
+	stalledAt time.Time // when its feed last stalled; owned by setClient.run
 }
 
 // tunnelGroup holds the context of a link's HTTP tunnels.
@@ -63,21 +65,21 @@ func (l *nodeLink) ready(timeout time.Duration) bool {
 }
 
 // allLinks returns a copy of the list of links.
-func (g *Gateway) allLinks() []*nodeLink { return slices.Clone(*g.links.Load()) }
+func (c *setClient) allLinks() []*nodeLink { return slices.Clone(*c.links.Load()) }
 
 // broadcast queues a message for every node.
-func (g *Gateway) broadcast(m *clusterpb.Message) {
-	for _, l := range *g.links.Load() {
+func (c *setClient) broadcast(m *clusterpb.Message) {
+	for _, l := range *c.links.Load() {
 		l.out.put(m)
 	}
 }
 
 // updateLinks opens and closes links to match the cluster's members. It also closes the tunnels to a node
 // that is not ready, if their requests could go to another one.
-func (g *Gateway) updateLinks(ctx context.Context) {
+func (c *setClient) updateLinks(ctx context.Context) {
 	var links []*nodeLink
-	wanted, anyReady := g.nodeAddresses(), slices.ContainsFunc(g.allLinks(), func(l *nodeLink) bool { return l.ready(livenessTimeout) })
-	for _, l := range g.allLinks() {
+	wanted, anyReady := c.nodeAddresses(), slices.ContainsFunc(c.allLinks(), func(l *nodeLink) bool { return l.ready(livenessTimeout) })
+	for _, l := range c.allLinks() {
 		if anyReady && !l.ready(livenessTimeout) {
 			l.resetTunnels(ctx)
 		}
@@ -96,29 +98,29 @@ func (g *Gateway) updateLinks(ctx context.Context) {
 			links = append(links, l)
 		}
 	}
-	g.links.Store(&links) // A link must be listed before its stream starts, or it would miss presence changes.
+	c.links.Store(&links) // A link must be listed before its stream starts, or it would miss presence changes.
 	for _, l := range links[known:] {
 		linkCtx, remove := context.WithCancel(ctx)
 		l.remove = remove
-		g.running.Go(func() { g.maintainLink(linkCtx, l) })
+		c.spawn(func() { c.maintainLink(linkCtx, l) })
 	}
 }
 
 // nodeAddresses returns the members that the most up-to-date node reports. If no node responds, it returns
 // every known address.
-func (g *Gateway) nodeAddresses() (addrs []string) {
+func (c *setClient) nodeAddresses() (addrs []string) {
 	var newest *Heartbeat
-	for _, l := range g.allLinks() {
+	for _, l := range c.allLinks() {
 		if h := l.heartbeat.Load(); h != nil && l.responds(livenessTimeout) && (newest == nil || h.Applied > newest.Applied) {
 			newest = h
 		}
 		addrs = append(addrs, l.addr)
 	}
-	if newest == nil {
-		return append(addrs, g.seeds...)
+	if addrs = append(addrs, c.seeds...); newest != nil {
+		addrs = addrs[:0]
+		c.members.Store(&newest.Members)
 	}
-	addrs = addrs[:0]
-	for _, m := range newest.Members {
+	for _, m := range *c.members.Load() {
 		addrs = append(addrs, m.Addr)
 	}
 	return addrs
@@ -127,35 +129,39 @@ func (g *Gateway) nodeAddresses() (addrs []string) {
 var errNodeSilent = errors.New("the node has stopped responding")
 
 // maintainLink reopens a link's stream until ctx is done. It logs a failure once, however often it repeats.
-func (g *Gateway) maintainLink(ctx context.Context, l *nodeLink) {
+func (c *setClient) maintainLink(ctx context.Context, l *nodeLink) {
 	logged := ""
 	redial(ctx, func(stream context.Context, end context.CancelCauseFunc) {
 		began := time.Now()
-		err := g.runLink(stream, end, l)
+		err := c.runLink(stream, end, l)
 		if cause := context.Cause(stream); cause == errNodeSilent || cause == errTooSlow {
 			err = cause
 		}
-		if ctx.Err() == nil && (err.Error() != logged || time.Since(began) > 2*downTimeout) {
+		if errors.Is(err, errFeedCannotResume) {
+			c.skipMissedEvents()
+		}
+		if ctx.Err() == nil && !errors.Is(err, errWrongSet) && (err.Error() != logged || time.Since(began) > 2*downTimeout) {
 			logged = err.Error()
-			g.Log.Warn("no connection to a node", "address", l.addr, "error", err)
+			c.log.Warn("no connection to a node", "address", l.addr, "error", err)
 		}
 	})
 }
 
 // runLink runs one Feed stream until it fails, or the node is silent for downTimeout.
-func (g *Gateway) runLink(ctx context.Context, end context.CancelCauseFunc, l *nodeLink) error {
-	stream, err := g.transport.client(address{addr: l.addr}).Feed(ctx)
+func (c *setClient) runLink(ctx context.Context, end context.CancelCauseFunc, l *nodeLink) error {
+	ctx = metadata.AppendToOutgoingContext(withSet(ctx, c.set), routerField, strconv.FormatUint(c.router.id, 10))
+	stream, err := c.transport.client(address{addr: l.addr}).Feed(ctx)
 	if err != nil {
 		return err
 	}
 	var sending sync.WaitGroup
 	defer sending.Wait()
 	defer end(nil)
-	defer g.linkClosed(l)
+	defer c.linkClosed(l)
 	l.out.reset(true)
 	sending.Go(func() {
 		defer l.out.reset(false)
-		if sendPresence(stream.Send, g.heartbeat().message(), g.Sessions.LocalPresence()) == nil { // Otherwise Recv returns the cause.
+		if sendPresence(stream.Send, c.heartbeat().message(), c.sessions.LocalPresence()) == nil { // Otherwise Recv returns the cause.
 			end(l.out.sendTo(ctx, stream.Send))
 		}
 	})
@@ -164,20 +170,24 @@ func (g *Gateway) runLink(ctx context.Context, end context.CancelCauseFunc, l *n
 	return receiveAll(stream.Recv, func(b *clusterpb.Batch) error {
 		silent.Reset(downTimeout)
 		l.lastMessage.Store(new(time.Now()))
-		return g.handleBatch(l, b)
+		return c.handleBatch(l, b)
 	})
 }
 
-func (g *Gateway) handleHeartbeat(l *nodeLink, text []byte) error {
+func (c *setClient) handleHeartbeat(l *nodeLink, text []byte) error {
 	h := &Heartbeat{}
 	if err := json.Unmarshal(text, h); err != nil {
 		return err
 	}
-	if before := l.heartbeat.Swap(h); before == nil || before.Leader != h.Leader {
-		g.checkNow()
+	if h.Shards.First != c.set {
+		c.noteMembers(h.Sets)
+		return errWrongSet
 	}
-	if h.Leader == h.ID && !h.Time.IsZero() {
-		g.offset.Store(int64(h.Time.Sub(time.Now().Round(0))))
+	if before := l.heartbeat.Swap(h); before == nil || before.Ready != h.Ready || before.Leader != h.Leader {
+		c.checkNow()
+	}
+	if c.gateway != nil && c.set == 0 && h.Leader == h.ID && !h.Time.IsZero() {
+		c.gateway.offset.Store(int64(h.Time.Sub(time.Now().Round(0))))
 	}
 	return nil
 }

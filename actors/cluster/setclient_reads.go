@@ -8,10 +8,10 @@ import (
 	"kith/actors/entity"
 )
 
-// maxPendingReads limits a gateway's reads that are waiting for a node.
+// maxPendingReads limits a setClient's reads that are waiting for a node.
 const maxPendingReads = 64 << 10
 
-// pendingReads tracks a gateway's reads until their results arrive. Reads change nothing, so they are
+// pendingReads tracks a setClient's reads until their results arrive. Reads change nothing, so they are
 // simply sent again after a failover. The zero value accepts reads, and holds them until redirect.
 type pendingReads struct {
 	// tellsPending is the user whose command result is being delivered, if that user has undelivered tells.
@@ -113,53 +113,56 @@ func (p *pendingReads) whileTellsPending(user entity.Ref, pending bool, deliver 
 	deliver()
 }
 
-func (g *Gateway) query(call *entity.Call, done func(entity.Result)) {
+func (c *setClient) query(call *entity.Call, done func(entity.Result)) {
 	data, err := call.Marshal()
 	if err != nil {
 		done(entity.Result{Err: entity.ErrInternal})
 		return
 	}
-	g.reads.start(&clusterpb.Read{Kind: &clusterpb.Read_Query{Query: data}}, func(r *clusterpb.ReadResult) {
-		result := entity.Result{Err: entity.ErrorFromProto(r.Error)}
-		if r.Error == nil {
-			result = decodeResult(r.Query)
-			decodeReply(&result, call.Method, r.Query)
-		}
+	c.reads.start(&clusterpb.Read{Kind: &clusterpb.Read_Query{Query: data}}, func(r *clusterpb.ReadResult) {
+		result := resultOfRead(r)
+		decodeReply(&result, call.Method, r.Query)
 		done(result)
 	})
 }
 
-// VerifyToken asks a node to check a token, and calls done with nil if it is valid.
-func (g *Gateway) VerifyToken(token string, done func(*entity.Error)) {
-	g.reads.start(&clusterpb.Read{Kind: &clusterpb.Read_Token{Token: []byte(token)}}, func(r *clusterpb.ReadResult) {
-		done(entity.ErrorFromProto(r.Error))
-	})
+// resultOfRead returns the result of a query or a batch of asks, without its reply.
+func resultOfRead(r *clusterpb.ReadResult) entity.Result {
+	if r.Error != nil {
+		return entity.Result{Err: entity.ErrorFromProto(r.Error)}
+	}
+	return decodeResult(r.Query)
 }
 
 func viewerToProto(c entity.Caller) *clusterpb.Viewer {
 	return &clusterpb.Viewer{Tenant: uint32(c.Tenant), User: c.User, Device: c.Device}
 }
 
-// Positions implements session.Backend.
-func (g *Gateway) Positions(viewer entity.Caller, _ func() bool, refs []entity.Ref, done func([]entity.Position)) {
+func (c *setClient) positions(viewer entity.Caller, _ func() bool, refs []entity.Ref, done func([]entity.Position)) {
 	req := &clusterpb.ReadPositions{}
 	for _, ref := range refs {
 		req.Logs = append(req.Logs, ref.Proto())
 	}
-	g.reads.start(&clusterpb.Read{Viewer: viewerToProto(viewer), Kind: &clusterpb.Read_Positions{Positions: req}}, func(r *clusterpb.ReadResult) {
+	c.reads.start(&clusterpb.Read{Viewer: viewerToProto(viewer), Kind: &clusterpb.Read_Positions{Positions: req}}, func(r *clusterpb.ReadResult) {
 		done(positionsOrError(r, refs))
 	})
 }
 
-// InitialPositions implements session.Backend.
-func (g *Gateway) InitialPositions(viewer entity.Caller, _ func() bool, heard map[entity.Ref]uint64, done func(entity.InitialPositions)) {
-	pending := g.reads.tellsPending.Load()
-	req := &clusterpb.ReadInitialPositions{TellsPending: pending != nil && *pending == viewer.Ref()}
+func (c *setClient) initialPositions(viewer entity.Caller, _ func() bool, heard map[entity.Ref]uint64, done func(entity.InitialPositions)) {
+	pending := c.reads.tellsPending.Load()
+	c.readInitialPositions(viewer, &clusterpb.ReadInitialPositions{TellsPending: pending != nil && *pending == viewer.Ref()}, heard, done)
+}
+
+func (c *setClient) subscribedPositions(viewer entity.Caller, _ func() bool, all []entity.Subscription, heard map[entity.Ref]uint64, done func(entity.InitialPositions)) {
+	c.readInitialPositions(viewer, &clusterpb.ReadInitialPositions{Continued: true, Subscriptions: subscriptionsToProto(all)}, heard, done)
+}
+
+func (c *setClient) readInitialPositions(viewer entity.Caller, req *clusterpb.ReadInitialPositions, heard map[entity.Ref]uint64, done func(entity.InitialPositions)) {
 	for ref, seq := range heard {
 		req.Logs, req.Seqs = append(req.Logs, ref.Proto()), append(req.Seqs, seq)
 	}
-	g.reads.start(&clusterpb.Read{Viewer: viewerToProto(viewer), Kind: &clusterpb.Read_InitialPositions{InitialPositions: req}}, func(r *clusterpb.ReadResult) {
-		done(entity.InitialPositions{Positions: positionsOrError(r, []entity.Ref{viewer.Ref()}), More: r.More})
+	c.reads.start(&clusterpb.Read{Viewer: viewerToProto(viewer), Kind: &clusterpb.Read_InitialPositions{InitialPositions: req}}, func(r *clusterpb.ReadResult) {
+		done(entity.InitialPositions{Positions: positionsOrError(r, []entity.Ref{viewer.Ref()}), More: r.More, Elsewhere: subscriptionsFromProto(r.Elsewhere)})
 	})
 }
 
@@ -168,18 +171,21 @@ func positionsOrError(r *clusterpb.ReadResult, refs []entity.Ref) []entity.Posit
 	if r.Error == nil {
 		return positionsFromProto(r.Positions)
 	}
+	return failedPositions(entity.ErrorFromProto(r.Error), refs...)
+}
+
+func failedPositions(err *entity.Error, refs ...entity.Ref) []entity.Position {
 	all := make([]entity.Position, len(refs))
 	for i, ref := range refs {
-		all[i] = entity.Position{Ref: ref, Err: entity.ErrorFromProto(r.Error)}
+		all[i] = entity.Position{Ref: ref, Err: err}
 	}
 	return all
 }
 
-// Replay implements session.Backend.
-func (g *Gateway) Replay(viewer entity.Caller, _ func() bool, ref entity.Ref, after uint64, limit int, done func(entity.Page)) {
+func (c *setClient) events(viewer entity.Caller, _ func() bool, ref entity.Ref, after uint64, limit int, done func(entity.Page)) {
 	req := &clusterpb.ReadEvents{Log: ref.Proto(), After: after, Limit: uint32(limit)}
-	g.reads.start(&clusterpb.Read{Viewer: viewerToProto(viewer), Kind: &clusterpb.Read_Events{Events: req}}, func(r *clusterpb.ReadResult) {
-		events, err := decodeEvents(g.Registry, r.Events)
+	c.reads.start(&clusterpb.Read{Viewer: viewerToProto(viewer), Kind: &clusterpb.Read_Events{Events: req}}, func(r *clusterpb.ReadResult) {
+		events, err := decodeEvents(c.registry, r.Events)
 		if err != nil {
 			done(entity.Page{Err: entity.ErrInternal})
 			return

@@ -1,0 +1,196 @@
+package cluster
+
+import (
+	"slices"
+	"time"
+
+	"kith/actors/cluster/clusterpb"
+	"kith/actors/entity"
+)
+
+const (
+	// feedTimeout is how long a feed may be silent, or stand still while another node is ahead, before the
+	// client subscribes elsewhere. Both can add up, and still take less time than an election.
+	feedTimeout = 2 * heartbeatInterval
+	// stallPenalty is how long a client prefers other nodes after one's feed has stalled.
+	stallPenalty = 10 * time.Second
+)
+
+// clientFeed is the state of a setClient's current subscription.
+type clientFeed struct {
+	link     *nodeLink // nil without a subscription
+	id       uint64
+	accepted bool // the link's messages belong to this subscription
+	live     bool // a commit has arrived
+	skipped  bool // the subscription started at the end of the log
+
+	index    uint64    // the published index at the last check
+	deadline time.Time // when the feed counts as stalled, unless it advances
+}
+
+// checkFeed subscribes to another node if the feed has ended or stalled, or if a better node is available.
+// It reports whether the feed keeps up and its node has a leader.
+func (c *setClient) checkFeed() (works bool) {
+	c.publishMu.Lock()
+	defer c.publishMu.Unlock()
+	f, index, others := &c.feed, c.publisher.index, slices.DeleteFunc(c.allLinks(), func(l *nodeLink) bool { return l == c.feed.link })
+	behind := slices.ContainsFunc(others, func(l *nodeLink) bool { h := l.heartbeat.Load(); return h != nil && h.Applied > index })
+	advances := f.live && (index > f.index || !behind)
+	switch f.index = index; {
+	case f.link == nil:
+	case advances && f.link.responds(feedTimeout):
+		f.deadline = time.Now().Add(feedTimeout)
+	case time.Now().After(f.deadline) && slices.ContainsFunc(others, func(l *nodeLink) bool { return l.responds(feedTimeout) }):
+		f.link.stalledAt = time.Now() // If no node responds, the client itself is overloaded, and a switch would add work.
+	}
+	if best := c.bestFeed(); best != nil && best != f.link {
+		c.subscribe(best)
+		return false // An isolated client must accept no command until the new feed has fixed its starting point.
+	}
+	return advances && f.link.ready(livenessTimeout)
+}
+
+// bestFeed returns the node to subscribe to, or nil if none is ready. It spares the leader, which is the
+// busiest node. The caller must hold c.publishMu.
+func (c *setClient) bestFeed() *nodeLink {
+	ready := slices.DeleteFunc(c.allLinks(), func(l *nodeLink) bool { return !l.ready(livenessTimeout) })
+	return preferredLink(ready, c.router.id, func(l *nodeLink, h *Heartbeat) int {
+		return 4*countTrue(time.Since(l.stalledAt) > stallPenalty) + 2*countTrue(!h.Unfit) + countTrue(h.Leader != h.ID)
+	})
+}
+
+// subscribe resumes the feed on another link, and resends the pending reads. The caller must hold c.publishMu.
+func (c *setClient) subscribe(l *nodeLink) {
+	previous := c.feed.link
+	c.feed = clientFeed{link: l, id: c.subscriptions.Add(1), index: c.publisher.index, deadline: time.Now().Add(livenessTimeout)}
+	req := &clusterpb.Subscribe{Id: c.feed.id, After: c.resumeIndex(), MinIndex: max(c.publisher.index, c.reads.highestIndex())}
+	c.feed.skipped = req.After == 0
+	l.out.put(&clusterpb.Message{Kind: &clusterpb.Message_Subscribe{Subscribe: req}})
+	c.reads.redirect(l)
+	if previous != nil { // After redirect, because a node rejects reads without a subscription.
+		previous.out.put(&clusterpb.Message{Kind: &clusterpb.Message_Unsubscribe{Unsubscribe: &clusterpb.Empty{}}})
+	}
+	c.log.Info("subscribing to a node's feed", "node", l.name())
+}
+
+// resumeIndex returns the log index after which the next feed starts, or zero for the end of the log. The
+// caller must hold c.publishMu.
+func (c *setClient) resumeIndex() uint64 {
+	if c.skips {
+		return 0
+	}
+	return c.publisher.index
+}
+
+// skipMissedEvents is called if a node cannot resume the feed. Once the client is isolated, no other node has
+// resumed it either. Any session may then have missed events, so all must reconnect.
+func (c *setClient) skipMissedEvents() {
+	c.publishMu.Lock()
+	defer c.publishMu.Unlock()
+	if c.state.Load() == clientIsolated && !c.skips {
+		c.skips = true
+		c.log.Error("missed events of a replica set; disconnecting clients", "set", c.set)
+		c.sessions.DisconnectUsers(entity.AllShards)
+	}
+}
+
+// linkClosed ends the subscription on a link whose stream has ended.
+func (c *setClient) linkClosed(l *nodeLink) {
+	c.publishMu.Lock()
+	defer c.publishMu.Unlock()
+	if l.heartbeat.Store(nil); c.feed.link == l {
+		c.feed = clientFeed{}
+		c.reads.redirect(nil)
+	}
+	c.checkNow()
+}
+
+// handleBatch processes the messages of a node. It ignores those of an earlier subscription.
+func (c *setClient) handleBatch(l *nodeLink, b *clusterpb.Batch) (err error) {
+	c.publishMu.Lock()
+	defer c.publishMu.Unlock()
+	for i := 0; i < len(b.Messages) && err == nil; i++ {
+		switch m := b.Messages[i]; {
+		case m.GetHeartbeat() != nil:
+			err = c.handleHeartbeat(l, m.GetHeartbeat())
+		case c.feed.link != l:
+		case c.feed.accepted:
+			err = c.handleFeedMessage(m)
+		case m.GetSubscribed() == c.feed.id:
+			c.feed.accepted = true
+			c.seats.beginList()
+		}
+	}
+	if c.feed.link == l {
+		c.sessions.Released()
+	}
+	return err
+}
+
+// handleFeedMessage processes a message of the current subscription. The caller must hold c.publishMu.
+func (c *setClient) handleFeedMessage(m *clusterpb.Message) error {
+	if c.gateway != nil {
+		c.gateway.handleGatewayMessage(c, m)
+	}
+	switch m := m.Kind.(type) {
+	case *clusterpb.Message_Commit:
+		sets, err := decodeMembership(m.Commit.Sets)
+		if err != nil {
+			return err
+		}
+		e := &entry{membership: sets}
+		if err := e.decodeOutcomes(m.Commit.Outcomes, c.registry, c.router.id); err != nil {
+			return err
+		}
+		e.results.Revision = m.Commit.Revision
+		c.publisher.take(publishJob{index: m.Commit.Index, entry: e})
+		c.feed.live = true
+	case *clusterpb.Message_Signals:
+		signals, err := decodeEvents(c.registry, m.Signals.Events)
+		if err != nil {
+			return err
+		}
+		c.publish(signals)
+	case *clusterpb.Message_ReadResult:
+		if done := c.reads.take(m.ReadResult); done != nil {
+			go func() { // Encoding a reply for a client must not delay events. maxPendingReads limits these goroutines.
+				defer c.recoverCallback()
+				done(m.ReadResult)
+			}()
+		}
+	case *clusterpb.Message_SignalsLost, *clusterpb.Message_PresenceComplete: // A new subscription has missed signals.
+		c.sessions.SignalsLost()
+	}
+	return nil
+}
+
+// deliver passes a commit's results and events to the sessions. The caller must hold c.publishMu.
+func (c *setClient) deliver(index uint64, e *entry) {
+	for i := range e.results.Calls {
+		n := &e.results.Calls[i]
+		if n.Done != nil {
+			c.reads.whileTellsPending(n.To, n.TellsPending, func() {
+				defer c.recoverCallback()
+				n.Done(n.Result)
+			})
+		}
+		c.publish(n.Events)
+	}
+	c.revision.Store(max(c.revision.Load(), e.results.Revision))
+	if e.membership == nil {
+		return
+	}
+	if c.feed.skipped && !c.feed.live { // Any split happened at an unknown earlier index.
+		index = 0
+	}
+	c.followSplits(c.set, e.membership.Sets, index)
+}
+
+func (c *setClient) publish(events []*entity.Event) {
+	for _, e := range events {
+		func() {
+			defer c.recoverCallback()
+			c.sessions.Published(e)
+		}()
+	}
+}

@@ -1,0 +1,112 @@
+package cluster
+
+import (
+	"cmp"
+	"slices"
+	"sync"
+
+	"kith/actors/entity"
+)
+
+// Published implements session.Backend.
+func (s *setRouter) Published(ref entity.Ref) uint64 { return s.backend(ref).published() }
+
+// Replay implements session.Backend.
+func (s *setRouter) Replay(viewer entity.Caller, gone func() bool, ref entity.Ref, after uint64, limit int, done func(entity.Page)) {
+	s.backend(ref).events(viewer, gone, ref, after, limit, done)
+}
+
+// Positions implements session.Backend.
+func (s *setRouter) Positions(viewer entity.Caller, gone func() bool, refs []entity.Ref, done func([]entity.Position)) {
+	t, parts := s.table.Load(), map[setBackend][]entity.Ref{}
+	for _, ref := range refs {
+		b := t.backends[ref.Shard()]
+		parts[b] = append(parts[b], ref)
+	}
+	scatterGather(parts, func(b setBackend, refs []entity.Ref, done func([]entity.Position)) {
+		b.positions(viewer, gone, refs, done)
+	}, func(results map[setBackend][]entity.Position) {
+		all := make([]entity.Position, len(refs))
+		for i, ref := range refs {
+			b := t.backends[ref.Shard()]
+			all[i], results[b] = results[b][0], results[b][1:]
+		}
+		done(all)
+	})
+}
+
+// loginLogs holds the logs of one replica set that concern a connecting device.
+type loginLogs struct {
+	subscriptions []entity.Subscription
+	heard         map[entity.Ref]uint64
+}
+
+// InitialPositions implements session.Backend. The user's set lists their conversations, and then each other
+// set adds the positions in its own. That read follows the user's presence on the set's feed, so no event
+// falls between a position and the live events.
+func (s *setRouter) InitialPositions(viewer entity.Caller, gone func() bool, heard map[entity.Ref]uint64, done func(entity.InitialPositions)) {
+	t, parts := s.table.Load(), map[setBackend]*loginLogs{}
+	partOf := func(ref entity.Ref) *loginLogs {
+		b := t.backends[ref.Shard()]
+		if parts[b] == nil {
+			parts[b] = &loginLogs{heard: map[entity.Ref]uint64{}}
+		}
+		return parts[b]
+	}
+	for ref, seq := range heard {
+		partOf(ref).heard[ref] = seq
+	}
+	home, heardAtHome := t.backends[viewer.Ref().Shard()], partOf(viewer.Ref()).heard
+	delete(parts, home)
+	home.initialPositions(viewer, gone, heardAtHome, func(w entity.InitialPositions) {
+		for _, f := range w.Elsewhere {
+			part := partOf(f.Ref)
+			part.subscriptions = append(part.subscriptions, f)
+		}
+		pol := s.policyOf(viewer.Tenant)
+		if len(parts) == 0 || pol == nil || w.Positions[0].Err != nil {
+			done(w)
+			return
+		}
+		scatterGather(parts, func(b setBackend, part *loginLogs, done func(entity.InitialPositions)) {
+			b.subscribedPositions(viewer, gone, part.subscriptions, part.heard, done)
+		}, func(results map[setBackend]entity.InitialPositions) {
+			for _, r := range results {
+				w.Positions, w.More = append(w.Positions, r.Positions...), w.More || r.More
+			}
+			done(keepLatest(w, entity.MaxChannels.Of(pol)))
+		})
+	})
+}
+
+// keepLatest sorts the positions of several sets, and keeps at most limit subscriptions.
+func keepLatest(w entity.InitialPositions, limit int) entity.InitialPositions {
+	slices.SortStableFunc(w.Positions[1:], func(a, b entity.Position) int { return cmp.Compare(b.At, a.At) })
+	kept := w.Positions[:0]
+	for _, p := range w.Positions {
+		if limit -= countTrue(p.JoinSeq != 0); limit >= 0 || p.JoinSeq == 0 {
+			kept = append(kept, p)
+		}
+	}
+	return entity.InitialPositions{Positions: kept, More: w.More || limit < 0}
+}
+
+// scatterGather starts a read for each part, and calls done once all have their results.
+func scatterGather[Part, Result any](parts map[setBackend]Part, read func(setBackend, Part, func(Result)), done func(map[setBackend]Result)) {
+	var mu sync.Mutex
+	results := make(map[setBackend]Result, len(parts))
+	if len(parts) == 0 {
+		done(results)
+	}
+	for b, part := range parts {
+		read(b, part, func(r Result) {
+			mu.Lock()
+			results[b] = r
+			last := len(results) == len(parts)
+			mu.Unlock()
+			if last {
+				done(results)
+			}
+		})
+	}
+}

@@ -1,0 +1,75 @@
+package cluster
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/host"
+)
+
+// AtOwner is like AtLeader, but runs do on the leader of the replica set that owns a shard.
+func AtOwner[Req, Resp any](n *Node, name string, do func(*host.Host, Req) (Resp, error)) func(shard uint16, q Req) (Resp, error) {
+	return inAnySet(n, name, AtLeader(n, name, do))
+}
+
+// AtEachLeader is like AtLeader, but runs do on the leader of every replica set, concurrently. The responses
+// are in the order of Node.Sets. A set that fails has the zero response.
+func AtEachLeader[Req, Resp any](n *Node, name string, do func(*host.Host, Req) (Resp, error)) func(Req) ([]Resp, error) {
+	atOwner := AtOwner(n, name, do)
+	return func(q Req) ([]Resp, error) {
+		return eachSet(n.Sets(), func(set uint16) (Resp, error) { return atOwner(set, q) })
+	}
+}
+
+// inTermOfSet is like inTerm, for the replica set that owns a shard.
+func inTermOfSet[Req, Resp any](n *Node, name string, do func(*term, Req) (Resp, error)) func(shard uint16, q Req) (Resp, error) {
+	return inAnySet(n, name, inTerm(n, name, do))
+}
+
+// eachSet calls do concurrently for every set, and returns the results and the first error.
+func eachSet[Resp any](sets []entity.ShardRange, do func(set uint16) (Resp, error)) ([]Resp, error) {
+	all, errs := make([]Resp, len(sets)), make([]error, len(sets))
+	var calls sync.WaitGroup
+	for i, shards := range sets {
+		calls.Go(func() { all[i], errs[i] = do(shards.First) })
+	}
+	calls.Wait()
+	return all, cmp.Or(errs...)
+}
+
+// inAnySet extends a registered procedure to all replica sets. inOwnSet calls it in this node's set. Like
+// atLeader, the result retries for downTimeout to allow for an election.
+func inAnySet[Req, Resp any](n *Node, name string, inOwnSet func(Req) (Resp, error)) func(shard uint16, q Req) (Resp, error) {
+	return func(shard uint16, q Req) (a Resp, err error) {
+		g := n.group.Load()
+		if g == nil || g.machine.membership.Load().Shards.Has(shard) {
+			return inOwnSet(q)
+		}
+		for end := time.Now().Add(downTimeout); ; {
+			if err = g.invokeSet(g.ctx, shard, name, q, &a); !errors.Is(err, errNoLeader) || time.Now().After(end) || !sleep(g.ctx, 5*pollInterval) {
+				return a, err
+			}
+		}
+	}
+}
+
+// invokeSet runs a procedure on the leader of another replica set, or else on any of its live nodes. It returns
+// errNoLeader if there is none.
+func (g *group) invokeSet(ctx context.Context, shard uint16, name string, request, response any) error {
+	c := g.sets.clientOf(shard)
+	if c == nil {
+		return errNoLeader
+	}
+	leader, _ := c.leaderLink()
+	live := slices.DeleteFunc(c.allLinks(), func(l *nodeLink) bool { return !l.responds(livenessTimeout) })
+	l := preferredLink(live, c.router.id, func(l *nodeLink, _ *Heartbeat) int { return countTrue(l == leader) })
+	if l == nil {
+		return errNoLeader
+	}
+	return g.invokeAt(ctx, address{addr: l.addr}, name, request, response)
+}

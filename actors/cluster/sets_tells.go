@@ -1,0 +1,221 @@
+package cluster
+
+import (
+	"context"
+	"slices"
+	"sync"
+
+	"kith/actors/cluster/clusterpb"
+	"kith/actors/entity"
+	"kith/actors/host"
+)
+
+// Tells travel from leader to leader, on one stream for each pair of replica sets. Two rules keep a tell of a
+// former leader from arriving after its successor's, when its inbox row may be gone:
+//   - The receiver closes the earlier streams for the same shards when it accepts a new one.
+//   - The sender confirms that it is still the leader after the stream is accepted, and before it sends.
+
+// maxQueuedTells limits the tells and results that wait for one stream. At the limit, all are retried later.
+const maxQueuedTells = 64 << 10
+
+// tellLog adds host.TellSender to a term's replicated log.
+type tellLog struct {
+	*proposer
+	term *term
+
+	mu    sync.Mutex           // guards links
+	links map[uint16]*tellLink // by receiving set
+}
+
+// SendTell implements host.TellSender.
+func (s *tellLog) SendTell(op host.TellOp, t *entity.Tell, done func(host.TellResult)) {
+	m := &clusterpb.Tell{Op: uint32(op), From: t.From.Proto(), To: t.Call.To.Proto(), Number: t.Number, Replayed: t.Replayed}
+	if op == host.DeliverTell {
+		m.Call, _ = t.Call.Marshal() // The request was already encoded for the outbox.
+	}
+	set := s.term.Ownership().Map.RangeOf(op.Target(t).Shard()).First
+	s.mu.Lock()
+	l := s.links[set]
+	if l == nil {
+		l = &tellLink{term: s.term, set: set, out: newSendQueue[*clusterpb.Tell](maxQueuedTells)}
+		l.retryPending()
+		s.links[set] = l
+		s.term.spawn(l.run)
+	}
+	s.mu.Unlock()
+	l.send(m, done)
+}
+
+// A tellLink sends one term's tells to another set.
+type tellLink struct {
+	term *term
+	set  uint16
+	out  *sendQueue[*clusterpb.Tell]
+
+	mu      sync.Mutex // guards the fields below
+	lastID  uint64
+	pending map[uint64]func(host.TellResult)
+}
+
+func (l *tellLink) send(m *clusterpb.Tell, done func(host.TellResult)) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.lastID++
+	m.Id, l.pending[l.lastID] = l.lastID, done
+	l.out.add(m, 1)
+}
+
+// run reopens the stream until the term ends.
+func (l *tellLink) run() {
+	redial(l.term.ctx, func(ctx context.Context, end context.CancelCauseFunc) {
+		l.runStream(ctx, end)
+		l.retryPending()
+	})
+}
+
+// retryPending returns the unanswered tells to the outbox, and opens the queue for the next stream.
+func (l *tellLink) retryPending() {
+	l.mu.Lock()
+	failed := l.pending
+	l.pending = map[uint64]func(host.TellResult){}
+	l.out.reset(true)
+	l.mu.Unlock()
+	for _, done := range failed {
+		done(host.TellResult{Retry: true})
+	}
+}
+
+// leader returns the link to the receiving set's leader, or nil.
+func (l *tellLink) leader() (leader *nodeLink) {
+	if c := l.term.sets.clientOf(l.set); c != nil {
+		leader, _ = c.leaderLink()
+	}
+	return leader
+}
+
+// runStream runs one stream until it fails or the receiving set has another leader. The setClient logs
+// connection failures, so errors are ignored here.
+func (l *tellLink) runStream(ctx context.Context, end context.CancelCauseFunc) {
+	t, leader := l.term, l.leader()
+	if leader == nil {
+		return
+	}
+	t.spawn(func() {
+		for sleep(ctx, checkInterval) && l.leader() == leader {
+		}
+		end(nil)
+	})
+	stream, err := t.transport.client(address{addr: leader.addr}).Tells(withSet(ctx, l.set))
+	if err != nil || stream.Send(&clusterpb.TellBatch{Sender: shardsToProto(t.shards)}) != nil ||
+		receiveWithin(connectTimeout, stream, &clusterpb.TellResults{}, end) != nil || !t.confirmLeadership() {
+		return
+	}
+	t.spawn(func() { end(receiveAll(stream.Recv, l.handleResults)) })
+	_ = l.out.drain(ctx, func(all []*clusterpb.Tell) error { // See above.
+		for some := range slices.Chunk(all, maxBatchCommands) {
+			if err := stream.Send(&clusterpb.TellBatch{Tells: some}); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+func (l *tellLink) handleResults(b *clusterpb.TellResults) error {
+	for _, r := range b.Results {
+		l.mu.Lock()
+		done := l.pending[r.Id]
+		delete(l.pending, r.Id)
+		l.mu.Unlock()
+		if done != nil {
+			done(host.TellResult{Retry: r.Retry, Fault: r.Fault, ExceededLimit: r.ExceededLimit})
+		}
+	}
+	return nil
+}
+
+// confirmLeadership reports whether a quorum confirms that the term has no successor yet.
+func (t *term) confirmLeadership() bool {
+	confirmed := make(chan bool, 1)
+	t.member.ReadIndex(func(sure bool) { confirmed <- sure })
+	return <-confirmed && t.member.Status().Term == t.number && t.ctx.Err() == nil
+}
+
+// A tellReceiver runs the tells of other sets during one term.
+type tellReceiver struct {
+	ctx      context.Context
+	registry *entity.Registry
+	run      func(host.TellOp, *entity.Tell, func(host.TellResult))
+
+	mu      sync.Mutex                               // guards streams; held while a batch is passed to run
+	streams map[entity.ShardRange]context.CancelFunc // by the sender's shards
+}
+
+// accept closes the earlier streams for any of the sender's shards, and returns the context of a new one.
+func (r *tellReceiver) accept(sender entity.ShardRange) (context.Context, context.CancelFunc) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for shards, end := range r.streams {
+		if shards.Overlaps(sender) {
+			end()
+		}
+	}
+	if r.streams == nil {
+		r.streams = map[entity.ShardRange]context.CancelFunc{}
+	}
+	ctx, end := context.WithCancel(r.ctx)
+	r.streams[sender] = end
+	return ctx, end
+}
+
+// handleBatch starts a batch of the stream with the given context, unless that stream has been closed.
+func (r *tellReceiver) handleBatch(stream context.Context, b *clusterpb.TellBatch, respond func(*clusterpb.TellResult)) error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if stream.Err() != nil {
+		return errStreamClosed
+	}
+	for _, m := range b.Tells {
+		op, to := host.TellOp(m.Op), entity.RefFromProto(m.To)
+		call, err := &entity.Call{To: to, Caller: entity.Caller{Tenant: to.Tenant}}, error(nil)
+		if op == host.DeliverTell {
+			call, err = r.registry.UnmarshalCall(m.Call)
+		}
+		if err != nil { // The tell waits until this node is upgraded.
+			respond(&clusterpb.TellResult{Id: m.Id, Retry: true})
+			continue
+		}
+		r.run(op, &entity.Tell{From: entity.RefFromProto(m.From), Number: m.Number, Replayed: m.Replayed, Call: *call}, func(result host.TellResult) {
+			respond(&clusterpb.TellResult{Id: m.Id, Retry: result.Retry, Fault: result.Fault, ExceededLimit: result.ExceededLimit})
+		})
+	}
+	return nil
+}
+
+// Tells implements clusterpb.ClusterServer.
+func (s service) Tells(stream clusterpb.Cluster_TellsServer) error {
+	first, err := stream.Recv()
+	if err != nil {
+		return err
+	}
+	r := s.tellReceiver.Load()
+	if r == nil {
+		return errNoLeader
+	}
+	ctx, end := r.accept(shardsFromProto(first.Sender))
+	defer end()
+	if err := stream.Send(&clusterpb.TellResults{}); err != nil {
+		return err
+	}
+	out := newSendQueue[*clusterpb.TellResult](maxQueuedTells)
+	out.reset(true)
+	s.spawn(func() {
+		defer end()
+		_ = out.drain(ctx, func(all []*clusterpb.TellResult) error { return stream.Send(&clusterpb.TellResults{Results: all}) }) // The sender retries.
+	})
+	return s.serveUntil(ctx, func() error {
+		return receiveAll(stream.Recv, func(b *clusterpb.TellBatch) error {
+			return r.handleBatch(ctx, b, func(result *clusterpb.TellResult) { out.add(result, 1) })
+		})
+	})
+}

@@ -1,0 +1,151 @@
+package server_test
+
+import (
+	"encoding/binary"
+	"encoding/json"
+	"fmt"
+	"io"
+	"testing"
+	"time"
+
+	"kith/actors/cluster"
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/internal/cli"
+	"kith/internal/server"
+	"kith/internal/server/servertest"
+)
+
+// openDirectIn opens a direct conversation that belongs to a replica set, between two users of the given sets.
+func (s *testServer) openDirectIn(t *testing.T, set, annSet, bobSet uint16) (id json.Number, ann, bob string) {
+	t.Helper()
+	tenant, _ := s.Host.Tenant("demo")
+	for i := 0; ; i++ {
+		ann, bob = s.userIn(t, annSet, fmt.Sprintf("ann%d-%d-", set, i)), s.userIn(t, bobSet, fmt.Sprintf("bob%d-%d-", set, i))
+		if number := entity.Secret(s.DB.Secret()).DirectNumber(tenant, ann, bob); entity.Conversation(tenant, number).Shard() == set {
+			s.MustCall(t, ann, "Directs.Open", `{"user_id":"`+bob+`"}`, &struct{}{})
+			s.MustCall(t, bob, "Directs.Open", `{"user_id":"`+ann+`"}`, &struct{}{})
+			return json.Number(fmt.Sprint(number)), ann, bob
+		}
+	}
+}
+
+// wantOnlyOwnRows checks that a node has no entity of another replica set.
+func (s *testServer) wantOnlyOwnRows(t *testing.T) {
+	t.Helper()
+	lower, upper := entity.AllShards.Keys()
+	must(t, s.DB.Scan(lower, upper, false, func(key, _ []byte) bool {
+		own := s.Host.Owned().Has(binary.BigEndian.Uint16(key)) || entity.TenantOfKey(key) == 0
+		if !own {
+			t.Errorf("%s owns the shards %v, but has the row %x", s.Host.Name(), s.Host.Owned(), key)
+		}
+		return own
+	}))
+}
+
+// The messages have no request IDs, and the devices never reconnect.
+func TestSplit_GrowsToFourSetsUnderLoad(t *testing.T) {
+	t.Parallel()
+	a := startNode(t, t.TempDir(), "a")
+	g, b := a.startGateway(t, "g", a.inviteGateways(t)), a.addLearner(t, "b")
+	connect := []func(*testing.T, string, string) *tcpDevice{g.connect, b.connect, a.connect, g.connect, b.connect}
+	var receivers []*tcpDevice
+	var stops []func() int
+	for i := range uint16(4) {
+		id, ann, bob := a.openDirectIn(t, 16*i, 48-16*i, 32)
+		receivers = append(receivers, connect[i+1](t, bob, "phone"))
+		stops = append(stops, connect[i](t, ann, "phone").sendNumbered(t, id))
+	}
+	a.splitOnto(t, b)
+	nodes := []*testServer{a, a.splitOff(t, "c"), b, b.splitOff(t, "d")}
+	for i, s := range nodes {
+		awaitProgress(t, s)
+		receivers[i].wantNumbered(t, a, stops[i]())
+		if want := (entity.ShardRange{First: 16 * uint16(i), End: 16 * uint16(i+1)}); s.Host.Owned() != want {
+			t.Errorf("%s owns %v, want %v", s.Host.Name(), s.Host.Owned(), want)
+		}
+		s.wantOnlyOwnRows(t)
+	}
+}
+
+func TestSplit_KeepsTokensAndPositionsValid(t *testing.T) {
+	t.Parallel()
+	a := startNode(t, t.TempDir(), "a")
+	invitation := a.inviteGateways(t)
+	id, ann, bob := a.openDirectIn(t, 32, 0, 0)
+	a.SendText(t, ann, id, "before")
+	a.AwaitSettled()
+	device := a.connect(t, bob, "phone")
+	var synced pb.SyncResponse
+	must(t, device.Call(t.Context(), "Dialogs.Sync", &pb.SyncRequest{}, &synced))
+	known := device.Positions()
+	device.Close()
+
+	b := a.splitOff(t, "b")
+	g := a.startGateway(t, "g", invitation) // It knows only the address of a.
+	for i := range 3 {
+		b.SendText(t, ann, id, fmt.Sprint(i))
+		device = dialDevice(t, g.Socket, a.DeviceToken(t, bob, "phone", time.Hour), known)
+		device.wantNumbered(t, a, i+1)
+		for _, want := range []int{1, 0} {
+			token := synced.Token
+			synced = pb.SyncResponse{}
+			must(t, device.Call(t.Context(), "Dialogs.Sync", &pb.SyncRequest{Token: token}, &synced))
+			if len(synced.Dialogs) != want || synced.Reset_ {
+				t.Fatalf("sync %d = %v, want %d dialogs and no reset", i, &synced, want)
+			}
+		}
+	}
+	for i := range 16 { // The gateway cannot compute these conversations' shards by itself.
+		must(t, g.connect(t, fmt.Sprint("user", i), "phone").Call(t.Context(), "Groups.Create", &pb.CreateGroupRequest{RequestId: "1", Name: "Club"}, &pb.CreateGroupResponse{}))
+	}
+}
+
+func TestSplit_RejectsBadRequests(t *testing.T) {
+	t.Parallel()
+	a := startNode(t, t.TempDir(), "a")
+	servertest.WantError(t, "a single server", a.Host.Split(0, []string{"b"}), "single server")
+	b := a.addLearner(t, "b")
+	servertest.WantError(t, "local files", (&cli.ClusterSplitCmd{ClusterFlags: a.clusterFlags(), Onto: []string{"b"}}).Execute(io.Discard), "files.s3")
+	servertest.WantError(t, "an unknown set", a.Host.Split(32, []string{"b"}), "no replica set 32")
+	servertest.WantError(t, "a voter", b.Host.Split(0, []string{"a"}), "not a learner")
+	servertest.WantError(t, "too many nodes", a.Host.Split(0, []string{"b", "c"}), "as the set has voters: 1")
+	b.Close(t)
+	servertest.WantError(t, "a stopped learner", a.Host.Split(0, []string{"b"}), "b is unreachable")
+
+	b = b.restart(t).awaitReady(t)
+	servertest.Eventually(t, "one of two concurrent splits succeeds", func() bool {
+		second := make(chan error)
+		go func() { second <- b.Host.Split(0, []string{"b"}) }()
+		return (a.Host.Split(0, []string{"b"}) == nil) != (<-second == nil)
+	})
+	if got := a.Host.Sets(); len(got) != 2 {
+		t.Errorf("sets = %v, want two", got)
+	}
+	_, err := tryStartNode(t, t.TempDir(), "b", a.invite(t)...)
+	servertest.WantError(t, "a name of another set", err, "b is in replica set 32")
+	b.Close(t)
+	servertest.WantError(t, "recover", server.Recover(b.Config, b.Log, func(cluster.Recovery) error { return nil }), "restore the whole cluster")
+}
+
+func TestSets_OthersContinueWhileOneIsDown(t *testing.T) {
+	t.Parallel()
+	a, b := startTwoSets(t)
+	g := a.startGateway(t, "g", a.inviteGateways(t))
+	id, ann, bob := a.openDirectIn(t, 0, 0, 0)
+	remoteID, cat, dan := a.openDirectIn(t, 32, 32, 0)
+	annPhone, bobPhone, catPhone, danPhone := g.connect(t, ann, "phone"), a.connect(t, bob, "phone"), g.connect(t, cat, "phone"), g.connect(t, dan, "phone")
+	a.AwaitSettled()
+	b.AwaitSettled()
+
+	b.Close(t)
+	servertest.Receive(t, catPhone.ended)
+	stop := annPhone.sendNumbered(t, id)
+	awaitProgress(t, a)
+	bobPhone.wantNumbered(t, a, stop())
+	err := danPhone.Call(t.Context(), "Dialogs.List", &pb.ListDialogsRequest{}, &pb.ListDialogsResponse{})
+	servertest.WantError(t, "a list that needs the other set", err, "overloaded")
+
+	b.restart(t).awaitReady(t).SendText(t, cat, remoteID, "0")
+	danPhone.wantNumbered(t, a, 1)
+}
