@@ -73,7 +73,7 @@ func (s *simulation) Encode(m rafttest.Members) []byte {
 }
 
 func (s *simulation) membership(m rafttest.Members) *membership {
-	r := &membership{Cluster: s.incarnation, Contract: entity.Contract}
+	r := &membership{Cluster: s.incarnation, Contract: entity.Contract, Shards: entity.AllShards}
 	for _, id := range m.Voters {
 		r.Members = append(r.Members, member{ID: id, Voter: true})
 	}
