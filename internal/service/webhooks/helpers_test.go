@@ -75,7 +75,8 @@ func newFixture(t testing.TB, hooks map[string]outbound.Webhook) *fixture {
 	for _, name := range tenantNames {
 		fx.setWebhook(name, hooks[name])
 	}
-	fx.checkTimeout = testTimeout // Only tests of the timeout wait for it.
+	// A test can hold a request for its whole duration. Tests of the timeouts set their own.
+	fx.checkTimeout, fx.attemptTimeout, fx.unrestricted.ResponseHeaderTimeout = testTimeout, time.Hour, 0
 	t.Cleanup(func() { fx.Stop(context.Background()) })
 	return fx
 }
