@@ -24,6 +24,7 @@ import io.github.centrifugal.centrifuge.SubscriptionEventListener
 import io.github.centrifugal.centrifuge.SubscriptionOptions
 import io.github.centrifugal.centrifuge.TokenCallback
 import io.github.centrifugal.centrifuge.UnsubscribedEvent
+import java.io.IOException
 import kith.api.v1.Event
 import kith.api.v1.Method
 import kotlinx.coroutines.CompletableDeferred
@@ -154,7 +155,9 @@ internal class Connection(
                 when (error) {
                     null -> reply.complete(result?.data ?: ByteArray(0))
                     is ReplyError -> reply.completeExceptionally(KithError.fromJson(error.message.orEmpty()) ?: offline(error))
-                    else -> post { closeCode.complete(0) } // A timeout. Closing fails all calls.
+                    // After a timeout, close the socket, which fails all calls. After an IOException it is already
+                    // closing, and the library has yet to report the server's disconnect code.
+                    else -> if (error.cause !is IOException) post { closeCode.complete(0) }
                 }
             }
             try {
