@@ -183,6 +183,25 @@ func TestConn_DisconnectsOnProtocolError(t *testing.T) {
 	}
 }
 
+// unwritableSocket is a socket that the server has closed, and that still has unread data.
+type unwritableSocket struct{ socket }
+
+func (unwritableSocket) Write([]byte) (int, error) { return 0, io.ErrClosedPipe }
+
+func TestConn_FailedPongKeepsDisconnectCode(t *testing.T) {
+	ping, disconnect := &protocol.Reply{}, &protocol.Reply{Push: &protocol.Push{Disconnect: &protocol.Disconnect{Code: 4502}}}
+	url := server(t, func(conn net.Conn) { send(t, conn, replies(t, ping, disconnect)) })
+	s, err := dialSocket(testContext(t), Config{URL: url})
+	if err != nil {
+		t.Fatal(err)
+	}
+	c := &Conn{socket: unwritableSocket{s}, done: make(chan struct{})}
+	c.read()
+	if closed, ok := errors.AsType[*CloseError](c.Err()); !ok || closed.Code != 4502 {
+		t.Errorf("Err = %v, want disconnect code 4502", c.Err())
+	}
+}
+
 func TestDial_EndsWithContext(t *testing.T) {
 	connecting := make(chan struct{})
 	url := server(t, func(conn net.Conn) {

@@ -75,7 +75,8 @@ func (c *Conn) readFrames() error {
 
 func (c *Conn) handleFrame(frame []byte) error {
 	if len(frame) == 0 {
-		return c.write(pong)
+		_ = c.write(pong) // The unread frames may contain the disconnect code. A broken connection also fails a read.
+		return nil
 	}
 	var r protocol.Reply
 	if err := r.UnmarshalVT(frame); err != nil {
