@@ -41,6 +41,16 @@ export async function engine(person, method, ...args) {
 /** deviceIs waits until a device has a state, such as `ready` or `locked`. */
 export const deviceIs = (person, state) => until(state, async () => (await engine(person, 'snapshot')).device);
 
+/** evictStores deletes a device's encryption databases, and waits for a new worker. The old one fails all reads. */
+export const evictStores = ({ page }) =>
+  Promise.all([
+    page.waitForEvent('worker'),
+    page.evaluate(async () => {
+      const stores = (await indexedDB.databases()).filter(({ name }) => name.includes('encryption'));
+      for (const { name } of stores) indexedDB.deleteDatabase(name);
+    }),
+  ]);
+
 /** chatsOf returns the states of a device's encrypted conversations and secret chats. */
 export const chatsOf = async (person) => (await engine(person, 'snapshot')).chats.flatMap(([, state]) => state ?? []);
 

@@ -11,6 +11,7 @@ import {
   encryptDirects,
   encryptedGroup,
   engine,
+  evictStores,
   historyOf,
   textsOf,
   useEncryption,
@@ -179,9 +180,7 @@ browserTest('encryption: devices are linked, evicted, removed and reset, in one 
   await bob.sees('four');
 
   // An evicted store locks the device.
-  await laptop.page.evaluate(async () => {
-    for (const { name } of await indexedDB.databases()) if (name.includes('encryption')) indexedDB.deleteDatabase(name);
-  });
+  await evictStores(laptop);
   await deviceIs(laptop, 'locked');
   await engine(laptop, 'unlock', await engine(bob, 'recoveryKey'));
   await ann.writes('five');

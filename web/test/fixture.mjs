@@ -209,7 +209,8 @@ export class Fixture {
       // Browsers log each failed connection. A page whose network was cut can do nothing about it.
       const errors = p.errors.filter(
         (e) =>
-          (!p.link.wasDown || !/net::ERR_|closed before receiving a handshake|already in CLOSING/.test(e)) &&
+          (!p.link.wasDown || !/net::ERR_|closed before receiving a handshake/.test(e)) &&
+          !e.includes('already in CLOSING') && // A call can coincide with the server's close frame, as at a sign-out.
           !p.refusals.some((status) => e.includes(`a status of ${status}`)),
       );
       await p.context.close();
