@@ -58,7 +58,7 @@ async function quickStart(page, check) {
 
 async function retryCallback(page, check, send) {
   let status = 500;
-  const endpoint = createServer((_, response) => response.writeHead(status).end());
+  const endpoint = createServer(async (_, response) => response.writeHead(await status).end());
   await once(endpoint.listen(0, '127.0.0.1').unref(), 'listening');
   const shows = (text) =>
     until(true, async () => {
@@ -74,8 +74,8 @@ async function retryCallback(page, check, send) {
   await statusOf(send);
   await shows('Failed');
   await check('callbacks');
-  await press(page, 'Retry now');
-  status = 200;
+  status = press(page, 'Retry now').then(() => 200); // The retry can arrive before the click returns.
+  await status;
   await shows('Delivered');
   endpoint.close();
 }

@@ -125,6 +125,11 @@ browserTest(
     await bob.run(([user, number]) => encryption.setVerified(user, number, true), [annId, number]);
     await bob.sees('verified', (user) => encryption.trust.value.get(user), annId);
 
+    // A new device is entitled to unacknowledged messages, so wait until the server has erased the last one.
+    await until(undefined, async () => {
+      const { events } = await fixture.people[0].call('Messages.History', { conversation_id: chat });
+      return events.at(-1).body.content.encrypted.ciphertext;
+    });
     await linksAndRestores(ann, await start(annId, 'phone'), chat);
     await lacksPlugin(await start(bobId, 'plain', '/plain.html'), ann, chat, catId);
 
