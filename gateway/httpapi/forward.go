@@ -64,7 +64,7 @@ func NewForwarder(cfg Config, dial func(ctx context.Context, client netip.Addr) 
 	}
 	f.proxy = &httputil.ReverseProxy{
 		Rewrite: f.rewrite, Transport: f.transport, ErrorHandler: writeForwardError, ErrorLog: discard,
-		ModifyResponse: func(r *http.Response) error { forwardingOf(r.Request).stopWaiting(); return nil },
+		ModifyResponse: func(r *http.Response) error { forwardingOf(r.Request).allowEviction(); return nil },
 	}
 	f.server = &http.Server{
 		Handler: f, ReadHeaderTimeout: cfg.HeaderTimeout, IdleTimeout: cfg.IdleTimeout, MaxHeaderBytes: cfg.MaxHeaderBytes, ErrorLog: discard,
@@ -108,12 +108,12 @@ func (f *Forwarder) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	state := &forwarding{conn: c}
-	defer state.stopWaiting()
+	defer state.allowEviction()
 	r = r.Clone(context.WithValue(r.Context(), requestKey{}, state))
 	r.Header.Del("Upgrade")
 	r.Header.Del("Expect") // Reading the body answers it.
 	if r.ContentLength == 0 {
-		state.startWaiting()
+		state.preventEviction()
 	} else {
 		c.unread.Store(true)
 		_ = c.SetReadDeadline(time.Now().Add(f.cfg.BodyTimeout)) // Limits the draining of an unread body.
@@ -174,7 +174,7 @@ type forwarding struct {
 
 func forwardingOf(r *http.Request) *forwarding { return r.Context().Value(requestKey{}).(*forwarding) }
 
-func (f *forwarding) startWaiting() {
+func (f *forwarding) preventEviction() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if !f.answered {
@@ -182,7 +182,7 @@ func (f *forwarding) startWaiting() {
 	}
 }
 
-func (f *forwarding) stopWaiting() {
+func (f *forwarding) allowEviction() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.answered = true
@@ -206,7 +206,7 @@ func (b *forwardedBody) Read(p []byte) (n int, err error) {
 	switch n, b.err = b.Reader.Read(p); {
 	case b.err == io.EOF:
 		b.conn.unread.Store(false)
-		b.startWaiting()
+		b.preventEviction()
 	case b.err != nil:
 		b.err = errMalformedBody
 	}

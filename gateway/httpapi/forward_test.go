@@ -110,7 +110,7 @@ func TestForwarder_BodyThatEndsAfterResponseStaysEvictable(t *testing.T) {
 	l := newListener(nil, limits{conns: 1}, connMetrics{open: prometheus.NewGauge(prometheus.GaugeOpts{})})
 	client, _ := net.Pipe()
 	state := &forwarding{conn: l.admit(client)}
-	state.stopWaiting()
+	state.allowEviction()
 	if _, err := io.ReadAll(&forwardedBody{Reader: strings.NewReader("late"), forwarding: state}); err != nil || state.conn.evictable == nil {
 		t.Errorf("after the body (%v), the connection cannot be evicted", err)
 	}
