@@ -47,7 +47,7 @@ var imports = map[string]string{
 	"storage/objects/objectstest": "storage/objects", // Only for tests: no package may import it.
 
 	"actors/adselect":              "", // Keep this empty: the choice of an ad must not depend on messages.
-	"actors/cluster":               "actors/entity actors/pb actors/host actors/tenancy actors/cluster/clusterpb actors/cluster/raft actors/mutant storage storage/objects storage/keyfile storage/keyring",
+	"actors/cluster":               "actors/entity actors/pb actors/policy actors/host actors/tenancy actors/cluster/clusterpb actors/cluster/raft actors/mutant storage storage/objects storage/keyfile storage/keyring",
 	"actors/cluster/clusterpb":     "actors/pb",
 	"actors/cluster/raft":          "actors/entity storage actors/mutant",
 	"actors/cluster/raft/rafttest": "actors/cluster/raft storage storage/cryptfs storage/keyring actors/mutant", // Only for tests: no package may import it.
