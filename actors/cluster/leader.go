@@ -56,8 +56,10 @@ type term struct {
 	ctx      context.Context
 	stop     context.CancelFunc
 	proposer *proposer
+	runner   *host.Host
 
 	splitRequest atomic.Pointer[splitRequest]
+	tenantsMu    sync.Mutex // serializes syncTenants
 }
 
 // lead runs the entities on this node until ctx is done.
@@ -91,14 +93,17 @@ func (g *group) runEntities(t *term) (err error) {
 		defer g.tellReceiver.Store(nil)
 		g.OnLead(ctx, runner)
 	}
-	r.runner = runner
+	r.runner, t.runner = runner, runner
 	g.host.Store(runner)
 	g.term.Store(t)
 	g.attach(ctx, g.member.Status().Applied.Index, r)
 	g.standalone.Store(nil)
 	g.updateHeartbeat()
 	g.sendGatewayHeartbeats() // Shortens a failover by up to heartbeatInterval.
+	var following sync.WaitGroup
+	following.Go(t.followTenants)
 	t.manageMembers()
+	following.Wait()
 	g.router.detach()
 	g.term.Store(nil)
 	g.host.Store(nil)

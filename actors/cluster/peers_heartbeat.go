@@ -9,6 +9,7 @@ import (
 	"kith/actors/cluster/clusterpb"
 	"kith/actors/cluster/raft"
 	"kith/actors/entity"
+	"kith/actors/host"
 )
 
 // Heartbeat is the status that each node sends to its peers and gateways four times a second. Gateways
@@ -38,6 +39,8 @@ type Heartbeat struct {
 	Members []member `json:"members,omitempty"` // only from a node to a gateway
 	Feed    string   `json:"feed,omitempty"`    // only from a gateway: the node that it subscribes to
 	Seeds   []string `json:"seeds,omitempty"`   // only from a gateway: the addresses that it tries at startup
+
+	Tenants host.TenantState `json:"tenants,omitzero"` // only from a leader, and only with several sets
 
 	NodeInfo
 }
@@ -135,6 +138,9 @@ func (g *group) updateHeartbeat() {
 		}
 		p.Time, p.Ready, p.NodeInfo = g.Now().UTC(), g.Ready() == nil, g.Describe()
 		p.HasFiles = p.HasFiles && g.sinceLeaderContact() < livenessTimeout // After a process pause, OnReconnect has not run yet.
+	}
+	if t := g.term.Load(); t != nil && t.shards == p.Shards && t.shards != entity.AllShards {
+		p.Tenants = t.runner.TenantState()
 	}
 	p.Unfit = !g.begun.Load() || p.DiskLow || g.leaving.Load() || g.clockIsSkewed() || len(g.DB.Damaged()) > 0
 	g.heartbeat.Store(p)

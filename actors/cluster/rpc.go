@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"slices"
 	"time"
 
 	"kith/actors/cluster/clusterpb"
@@ -193,7 +194,7 @@ func (g *group) onQuorum(do func(*peer) error) error {
 
 // leaderRPCs holds this package's remote calls to the leader.
 type leaderRPCs struct {
-	tenants func(map[string]uint64) (struct{}, error)
+	tenants tenantRPCs
 	invite  func(invitationRecord) (struct{}, error)
 	admit   func(admission) (struct{}, error)
 	remove  func(string) (struct{}, error)
@@ -206,10 +207,11 @@ type leaderRPCs struct {
 	split            func(uint16, []string) ([]entity.ShardRange, error)
 	splitDone        func(uint16, entity.ShardRange) (bool, error)
 
-	replay        func(struct{}) (int, error)
-	clock         func(struct{}) (time.Duration, error)
-	budgetUsage   func(entity.Tenant) ([]host.BudgetUsage, error)
-	pendingEvents func(pendingEventsRequest) ([]entity.JournalEntry, error)
+	replay        func(struct{}) ([]int, error)
+	clock         func(struct{}) ([]time.Duration, error)
+	budgetUsage   func(entity.Tenant) ([][]host.BudgetUsage, error)
+	pendingEvents func(pendingEventsRequest) ([][]entity.JournalEntry, error)
+	online        func(uint16, entity.Ref) (bool, error)
 }
 
 type pendingEventsRequest struct {
@@ -219,68 +221,60 @@ type pendingEventsRequest struct {
 }
 
 func (a *leaderRPCs) register(n *Node) {
-	a.tenants = atLeader(n, "tenants", func(lives map[string]uint64) (struct{}, error) { return struct{}{}, n.group.Load().addTenants(lives) })
+	a.tenants.register(n)
 	a.invite, a.admit = inTerm(n, "invite", (*term).invite), inTerm(n, "admit", (*term).admit)
 	a.remove, a.lead = inTerm(n, "remove", (*term).remove), inTerm(n, "lead", (*term).transferLeadershipTo)
 	a.compare = inTerm(n, "compare", (*term).compareAll)
 	a.addGatewayKey, a.revokeGatewayKey = inTermOfSet(n, "add_gateway_key", (*term).addGatewayKey), inTermOfSet(n, "revoke_gateway_key", (*term).revokeGatewayKey)
 	a.split, a.splitDone = inTermOfSet(n, "split", (*term).split), inTermOfSet(n, "split_done", (*term).splitDone)
-	a.replay = AtLeader(n, "replay", func(h *host.Host, _ struct{}) (int, error) { return h.ReplayDeadLetters() })
-	a.clock = AtLeader(n, "clock", func(h *host.Host, _ struct{}) (time.Duration, error) { return h.AcceptClock(), nil })
-	a.budgetUsage = AtLeader(n, "budgets", func(h *host.Host, t entity.Tenant) ([]host.BudgetUsage, error) { return h.BudgetUsage(t), nil })
-	a.pendingEvents = AtLeader(n, "owed", func(h *host.Host, q pendingEventsRequest) ([]entity.JournalEntry, error) {
+	a.replay = AtEachLeader(n, "replay", func(h *host.Host, _ struct{}) (int, error) { return h.ReplayDeadLetters() })
+	a.clock = AtEachLeader(n, "clock", func(h *host.Host, _ struct{}) (time.Duration, error) { return h.AcceptClock(), nil })
+	a.budgetUsage = AtEachLeader(n, "budgets", func(h *host.Host, t entity.Tenant) ([]host.BudgetUsage, error) { return h.BudgetUsage(t), nil })
+	a.online = AtOwner(n, "online", func(h *host.Host, user entity.Ref) (bool, error) { return h.Online(user), nil })
+	a.pendingEvents = AtEachLeader(n, "owed", func(h *host.Host, q pendingEventsRequest) ([]entity.JournalEntry, error) {
 		return h.PendingEvents(q.Consumer, q.Tenant, q.Hurry), nil
 	})
 }
 
-// ReplayDeadLetters calls host.Core.ReplayDeadLetters on the leader.
-func (n *Node) ReplayDeadLetters() (int, error) { return n.rpcs.replay(struct{}{}) }
+// ReplayDeadLetters calls host.Core.ReplayDeadLetters on each leader.
+func (n *Node) ReplayDeadLetters() (sum int, err error) {
+	sets, err := n.rpcs.replay(struct{}{})
+	for _, letters := range sets {
+		sum += letters
+	}
+	return sum, err
+}
 
-// AcceptClock sets the server time on all nodes to the leader's system clock.
+// AcceptClock sets the server time on all nodes to their leader's system clock.
 func (n *Node) AcceptClock() error {
 	_, err := n.rpcs.clock(struct{}{})
 	return err
 }
 
-// BudgetUsage calls host.Core.BudgetUsage on the leader.
-func (n *Node) BudgetUsage(t entity.Tenant) ([]host.BudgetUsage, error) { return n.rpcs.budgetUsage(t) }
+// BudgetUsage returns the sum of host.Core.BudgetUsage over all leaders.
+func (n *Node) BudgetUsage(t entity.Tenant) ([]host.BudgetUsage, error) {
+	sets, err := n.rpcs.budgetUsage(t)
+	sum := sets[0]
+	for _, set := range sets[1:] {
+		for i := range min(len(sum), len(set)) {
+			sum[i].Add(set[i])
+		}
+	}
+	return sum, err
+}
 
-// PendingEvents calls host.Core.PendingEvents on the leader.
+// PendingEvents calls host.Core.PendingEvents on each leader.
 func (n *Node) PendingEvents(consumer string, tenant entity.Tenant, hurry bool) ([]entity.JournalEntry, error) {
-	return n.rpcs.pendingEvents(pendingEventsRequest{consumer, tenant, hurry})
+	sets, err := n.rpcs.pendingEvents(pendingEventsRequest{consumer, tenant, hurry})
+	return slices.Concat(sets...), err
 }
 
-// numberTenants asks the leader to assign numbers to new tenants, and waits until the numbers are in the
-// local store.
-func (g *group) numberTenants(lives map[string]uint64) error {
-	for waited := false; ; waited = true {
-		if _, missing, err := host.NumberTenants(g.DB, lives); err != nil || len(missing) == 0 {
-			return err
-		}
-		if g.failed.Load() {
-			return errors.New("the node stopped before its new tenants were registered")
-		}
-		if _, err := g.rpcs.tenants(lives); err != nil && !waited {
-			g.Log.Warn("waiting for a leader to register new tenants", "error", err)
-		}
-		time.Sleep(heartbeatInterval)
+// IsOnline reports whether a user is connected to any node or gateway. It asks the user's replica set.
+func (n *Node) IsOnline(user entity.Ref) (bool, error) {
+	if n.Owns(user) {
+		return n.Online(user), nil
 	}
-}
-
-// addTenants assigns numbers to new tenants. It does not use the host, so it also works on a leader that
-// is still starting up in numberTenants.
-func (g *group) addTenants(lives map[string]uint64) error {
-	g.changeMu.Lock()
-	defer g.changeMu.Unlock()
-	s := g.member.Status()
-	if !s.Leading {
-		return errNoLeader
-	}
-	_, writes, err := host.NumberTenants(g.DB, lives)
-	if err == nil && len(writes) > 0 {
-		err = g.propose(s.Term, &entry{writes: writes})
-	}
-	return proposalError(err)
+	return n.rpcs.online(user.Shard(), user)
 }
 
 // proposalError converts Raft's proposal errors to the client error errLeaderChanged.

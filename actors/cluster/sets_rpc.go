@@ -26,6 +26,23 @@ func AtEachLeader[Req, Resp any](n *Node, name string, do func(*host.Host, Req) 
 	}
 }
 
+// AtOtherLeaders registers an RPC, and returns a function that runs do on the leader of every other replica
+// set. Unlike AtEachLeader, it does not wait for elections: an unreachable set has the zero response.
+func AtOtherLeaders[Req, Resp any](n *Node, name string, do func(Req) Resp) func(Req) []Resp {
+	register(n, name, func(q Req) (Resp, error) { return do(q), nil })
+	return func(q Req) []Resp {
+		others := slices.DeleteFunc(n.Sets(), func(shards entity.ShardRange) bool { return shards == n.Owned() })
+		all, _ := eachSet(others, func(set uint16) (a Resp, err error) { // The cluster's status reports unreachable sets.
+			g := n.group.Load()
+			ctx, cancel := context.WithTimeout(g.ctx, downTimeout)
+			defer cancel()
+			err = g.invokeSet(ctx, set, name, q, &a)
+			return a, err
+		})
+		return all
+	}
+}
+
 // inTermOfSet is like inTerm, for the replica set that owns a shard.
 func inTermOfSet[Req, Resp any](n *Node, name string, do func(*term, Req) (Resp, error)) func(shard uint16, q Req) (Resp, error) {
 	return inAnySet(n, name, inTerm(n, name, do))

@@ -59,6 +59,31 @@ func readStoredTenant(rows Reader, index []byte) (*pb.StoredTenant, error) {
 	return row, row.UnmarshalVT(val)
 }
 
+// CopyStoredTenants returns the writes that add changed rows to a replica set's copy of the registry. A copy
+// keeps only the tables that ReadStoredTenants needs, because the others would go stale.
+func CopyStoredTenants(rows Reader, changed []*pb.StoredTenant) ([]Write, error) {
+	table := func(number uint32) []byte { return rowKey(nil, TenantRegistry, number, nil) }
+	indexKey := func(row *pb.StoredTenant) []byte {
+		return pb.TenantByVersionKey{Version: row.Version}.AppendTo(table(tenantsByVersion.num))
+	}
+	writes := []Write{
+		{Key: refKey(nil, TenantRegistry), End: table(storedTenants.num)},
+		{Key: table(storedTenants.num + 1), End: table(tenantsByVersion.num)},
+		{Key: table(tenantsByVersion.num + 1), End: prefixEnd(refKey(nil, TenantRegistry))},
+	}
+	for _, row := range changed {
+		key, old := pb.StoredTenantKey{Number: row.Number}.AppendTo(table(storedTenants.num)), new(pb.StoredTenant)
+		oldVal, _, readErr := rows.Get(key)
+		val, rowErr := row.MarshalVT()
+		index, indexErr := (&pb.TenantByVersion{Number: row.Number}).MarshalVT()
+		if err := errors.Join(readErr, old.UnmarshalVT(oldVal), rowErr, indexErr); err != nil {
+			return nil, err
+		}
+		writes = append(writes, Write{Key: indexKey(old)}, Write{Key: indexKey(row), Val: index}, Write{Key: key, Val: val})
+	}
+	return writes, nil
+}
+
 // ReadTenants returns the numbers of all tenants that can have data in the store, by name. A tenant whose
 // data is being deleted is listed as "NAME~NUMBER", because its name may have been reused.
 func ReadTenants(rows Reader) (map[string]Tenant, error) {

@@ -28,12 +28,13 @@ func (r *Replica) DeadLetters(limit int) (first []entity.DeadLetter, all int, er
 	return first, all, nil
 }
 
-// CountDeadLetters counts dead letters, stopping at most. Unlike DeadLetters, it does not scan the outbox
-// or the timers.
+// CountDeadLetters counts the own set's dead letters, stopping at most. Unlike DeadLetters, it does not scan
+// the outbox or the timers.
 func (r *Replica) CountDeadLetters(most int) (n int, err error) {
 	view := r.Storage.Snapshot()
 	defer r.closeView(view)
-	for shard := uint16(0); shard < entity.Shards && n < most && err == nil; shard++ {
+	owned := r.Owned()
+	for shard := owned.First; shard < owned.End && n < most && err == nil; shard++ {
 		err = entity.ReadDeadLetters(view, shard, func(entity.DeadLetter) bool {
 			n++
 			return n < most

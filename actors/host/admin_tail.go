@@ -66,7 +66,7 @@ func (c *Core) Tail(q TailRequest) (t Tail, err error) {
 	err = entity.ReadJournal(view, q.After, func(_ uint64, events []entity.JournalEntry) bool {
 		for _, e := range events {
 			pol := c.Policy(e.Ref.Tenant)
-			if pol == nil || !q.Wants(e.Ref.Tenant) || !c.watchable(e.Ref) {
+			if pol == nil || !c.Owns(e.Ref) || !q.Wants(e.Ref.Tenant) || !c.watchable(e.Ref) {
 				continue
 			}
 			if len(t.Events) == maxTail {

@@ -17,6 +17,7 @@ type commitItem struct {
 	rowsRead, bytesRead int // from the store
 
 	deletesTenants bool         // the writes come from the tenantDeleter
+	copiesTenants  bool         // the writes update this set's copy of entity.TenantRegistry
 	removedTell    *entity.Tell // the writes remove this tell from the outbox
 	after          func()       // called when the outcome has been released; may be nil
 }
@@ -103,8 +104,8 @@ func (c *Core) Sync(g *Group) error {
 	revision := c.revision + 1
 	for i := range g.items {
 		out := &g.items[i].out
-		if g.items[i].activation != nil && len(out.Writes) > 0 {
-			c.lastWrites.record(g.items[i].activation.Ref().ID, revision)
+		if id, ok := g.items[i].writtenEntity(); ok {
+			c.lastWrites.record(id, revision)
 		}
 		for j := range out.Writes {
 			out.Writes[j].SetRevision(revision)
@@ -144,6 +145,14 @@ func (c *Core) commit(writes []entity.Write) error {
 		return c.replicatedLog.Append(writes, &CommitResults{})
 	}
 	return c.Storage.Commit(writes)
+}
+
+// writtenEntity returns the number of the entity whose rows the item changes, if any.
+func (it *commitItem) writtenEntity() (id uint64, ok bool) {
+	if it.activation == nil {
+		return entity.TenantRegistry.ID, it.copiesTenants
+	}
+	return it.activation.Ref().ID, len(it.out.Writes) > 0
 }
 
 // result converts the outcome to the caller's Result.

@@ -83,8 +83,8 @@ func (c *Core) replicate(g *Group, journaled bool) error {
 		if n.Done != nil || n.ID.Router != 0 || len(n.Events) > 0 {
 			b.Calls = append(b.Calls, n)
 		}
-		if it.activation != nil && len(it.out.Writes) > 0 {
-			b.Written = append(b.Written, it.activation.Ref().ID)
+		if id, ok := it.writtenEntity(); ok {
+			b.Written = append(b.Written, id)
 		}
 		for _, t := range it.out.Tells {
 			told[t.Call.To] = true

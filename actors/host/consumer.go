@@ -48,7 +48,7 @@ type consumerRunner struct {
 	progress       atomic.Pointer[entity.Progress] // everything up to here was handled or is in the outbox
 	stored         atomic.Pointer[entity.Progress] // progress as of the latest commit
 	readScheduled  atomic.Bool                     // a call to read is queued
-	startedTenants atomic.Pointer[[]uint32]        // see Progress.Begun; replaced by the committer
+	startedTenants atomic.Pointer[[]uint32]        // see Progress.Begun
 	wanted         atomic.Uint64                   // last commit that may have an event for this consumer; set by the committer
 
 	reading      sync.Mutex    // held by read; guards the fields below
@@ -559,9 +559,12 @@ const maxStartedTenants = 64
 // startTenant enables the consumer for a tenant when its StartEvent occurs. This is stored in the same
 // commit as the event, so no later event is missed.
 func (f *consumerRunner) startTenant(t entity.Tenant) {
-	old := *f.startedTenants.Load()
-	if at, known := slices.BinarySearch(old, uint32(t)); !known && len(old) < maxStartedTenants {
-		f.startedTenants.Store(new(slices.Insert(slices.Clone(old), at, uint32(t))))
+	for {
+		old := f.startedTenants.Load()
+		at, known := slices.BinarySearch(*old, uint32(t))
+		if known || len(*old) >= maxStartedTenants || f.startedTenants.CompareAndSwap(old, new(slices.Insert(slices.Clone(*old), at, uint32(t)))) {
+			return
+		}
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sort"
 	"sync/atomic"
 
 	"kith/actors/entity"
@@ -22,7 +23,7 @@ type Deletions struct {
 	Version uint64 // the highest version of the rows; 0 if there are none
 
 	rows    map[entity.Tenant]*pb.StoredTenant
-	pending []entity.Tenant // the tenants in the state DELETING, sorted
+	pending []entity.Tenant // the tenants in the state DELETING, in version order
 }
 
 // Deletions returns the deleted tenants, as of the last commit that this node has applied.
@@ -47,11 +48,17 @@ func (d *Deletions) After(version uint64) (rows []*pb.StoredTenant) {
 	return rows
 }
 
+// splitPending divides the tenants in the state DELETING into those deleted up to a version, and the rest.
+func (d *Deletions) splitPending(version uint64) (through, after []entity.Tenant) {
+	i := sort.Search(len(d.pending), func(i int) bool { return d.rows[d.pending[i]].Version > version })
+	return d.pending[:i], d.pending[i:]
+}
+
 // readDeletions updates Deletions from the registry rows that changed since its last call.
 func (r *Replica) readDeletions(view entity.Reader) error {
 	next := &Deletions{rows: map[entity.Tenant]*pb.StoredTenant{}}
-	err := entity.ReadStoredTenants(view, r.registryVersion, func(row *pb.StoredTenant) {
-		if r.registryVersion = row.Version; row.State == pb.StoredTenant_DELETING || row.State == pb.StoredTenant_DELETED {
+	err := entity.ReadStoredTenants(view, r.registryVersion.Load(), func(row *pb.StoredTenant) {
+		if r.registryVersion.Store(row.Version); row.State == pb.StoredTenant_DELETING || row.State == pb.StoredTenant_DELETED {
 			next.Version, next.rows[entity.Tenant(row.Number)] = row.Version, row
 		}
 	})
@@ -71,7 +78,7 @@ func (r *Replica) readDeletions(view entity.Reader) error {
 			next.pending = append(next.pending, t)
 		}
 	}
-	slices.Sort(next.pending)
+	slices.SortFunc(next.pending, func(a, b entity.Tenant) int { return cmp.Compare(next.rows[a].Version, next.rows[b].Version) })
 	r.deletions.Store(next)
 	return nil
 }
@@ -98,10 +105,12 @@ func (c *Core) rejectDeleted(g *Group) {
 // A tenantDeleter deletes the rows of deleted tenants. It deletes their timers in batches, and then
 // everything else in one commit, so the store is consistent after each commit.
 type tenantDeleter struct {
-	core *Core
-	busy atomic.Bool // a batch is in flight, and owns the fields below
+	core    *Core
+	deleted atomic.Uint64 // see TenantState.Deleted; stays 0 with one replica set
+	busy    atomic.Bool   // a batch is in flight, and owns the fields below
 
 	tenants []entity.Tenant  // of the current pass; nil between passes
+	version uint64           // the registry version that deleted the last of tenants
 	shard   uint16           // the shard whose timers are being scanned
 	last    *entity.DueTimer // the last timer scanned in that shard, or nil
 }
@@ -111,15 +120,22 @@ const maxDeletedPerCommit = 16
 
 // resume schedules the next batch, unless one is in flight or there is nothing to delete.
 func (d *tenantDeleter) resume() {
-	if c := d.core; len(c.Deletions().pending) > 0 && !d.busy.Swap(true) && !c.Scheduler.Query(d.runBatch) {
+	_, pending := d.core.Deletions().splitPending(d.deleted.Load())
+	if len(pending) > 0 && !d.busy.Swap(true) && !d.core.Scheduler.Query(d.runBatch) {
 		d.busy.Store(false) // The pool is full; Core.Tick tries again.
 	}
 }
 
 func (d *tenantDeleter) runBatch() {
 	if d.tenants == nil {
-		pending := d.core.Deletions().pending
+		all := d.core.Deletions()
+		_, pending := all.splitPending(d.deleted.Load())
+		if len(pending) == 0 {
+			d.busy.Store(false)
+			return
+		}
 		d.tenants, d.shard = pending[:min(len(pending), maxDeletedPerCommit)], 0
+		d.version = all.rows[d.tenants[len(d.tenants)-1]].Version
 	}
 	it := commitItem{deletesTenants: true, after: d.finish}
 	if d.shard < entity.Shards {
@@ -162,11 +178,24 @@ func (d *tenantDeleter) nextTimers() (writes []entity.Write) {
 }
 
 // finish ends a pass once the rows are durably deleted. A tenant that it fails to mark as DELETED is part
-// of a later pass.
+// of a later pass. With several replica sets, Core.FinishDeletions marks the tenants instead.
 func (d *tenantDeleter) finish() {
 	c, tenants := d.core, d.tenants
 	c.outbox.dropTenants(tenants)
 	d.tenants = nil
+	for _, t := range tenants {
+		c.Log.Info("deleted a tenant's rows", "number", t)
+	}
+	if c.Sharded() {
+		d.deleted.Store(d.version)
+		tenants = nil
+	}
+	d.markDeleted(tenants)
+}
+
+// markDeleted sets the state of tenants to DELETED, and then clears d.busy.
+func (d *tenantDeleter) markDeleted(tenants []entity.Tenant) {
+	c := d.core
 	var left atomic.Int64
 	left.Store(int64(len(tenants)) + 1)
 	done := func(entity.Result) {
@@ -175,7 +204,6 @@ func (d *tenantDeleter) finish() {
 		}
 	}
 	for _, t := range tenants {
-		c.Log.Info("deleted a tenant's rows", "number", t)
 		req := &pb.FinishTenantDeletionRequest{Number: uint32(t)}
 		c.Submit(&entity.Call{Method: c.Registry.ByName("Tenants.FinishDeletion"), To: entity.TenantRegistry, Req: req}, done)
 	}
@@ -222,6 +250,9 @@ func (o *outbox) dropTenants(tenants []entity.Tenant) {
 func (cs *consumerSet) forgetTenants(deleted *Deletions) {
 	for _, f := range cs.all {
 		started := slices.Clone(*f.startedTenants.Load())
+		if len(started) >= maxStartedTenants {
+			continue // A shorter list would stop the consumer for the tenants that did not fit.
+		}
 		f.startedTenants.Store(new(slices.DeleteFunc(started, func(t uint32) bool { return deleted.Has(entity.Tenant(t)) })))
 	}
 }

@@ -111,6 +111,20 @@ func (c *Core) BudgetUsage(t entity.Tenant) (all []BudgetUsage) {
 	return all
 }
 
+// Add adds the usage in another replica set. Each set has the full budgets, so the tenant's limit adds up too.
+func (u *BudgetUsage) Add(other BudgetUsage) {
+	u.Bytes, u.TenantLimit = u.Bytes+other.Bytes, u.TenantLimit+other.TenantLimit
+	for _, a := range other.Top {
+		if i := slices.IndexFunc(u.Top, func(b AccountUsage) bool { return a.User == b.User }); i >= 0 {
+			u.Top[i].Bytes += a.Bytes
+		} else {
+			u.Top = append(u.Top, a)
+		}
+	}
+	slices.SortFunc(u.Top, func(a, b AccountUsage) int { return cmp.Compare(b.Bytes, a.Bytes) })
+	u.Top = u.Top[:min(len(u.Top), maxTopWriters)]
+}
+
 // dailyBudget counts the bytes that one tenant and its accounts have stored today.
 type dailyBudget struct {
 	mu       sync.Mutex // guards the fields below

@@ -27,7 +27,7 @@ type Replica struct {
 	replaceWorker func() (resume func())
 
 	deletions       atomic.Pointer[Deletions]
-	registryVersion uint64 // the last version of entity.TenantRegistry that readDeletions has read
+	registryVersion atomic.Uint64 // the last version of entity.TenantRegistry that readDeletions has read
 
 	inFlight       atomic.Int64               // queries not yet answered, and calls not yet accepted or rejected
 	slow           atomic.Int64               // number of slow queries running

@@ -6,6 +6,7 @@ import (
 
 	"kith/actors/entity"
 	. "kith/actors/entity/entitytest"
+	"kith/actors/pb"
 	"kith/actors/tenancy"
 )
 
@@ -61,9 +62,14 @@ func TestTenants_RemovalFailsQueuedCallsAndPausesTimers(t *testing.T) {
 func TestTenants_StartedListIsBounded(t *testing.T) {
 	n, _ := newConcurrentConsumer(t)
 	f := n.consumers.all[0]
+	f.startTenant(entity.FirstStoredTenant)
 	for tenant := range entity.Tenant(2 * maxStartedTenants) {
 		if f.startTenant(tenant); !f.hasStarted(tenant) || len(*f.startedTenants.Load()) > maxStartedTenants {
 			t.Fatalf("after starting tenant %d, the list is %v", tenant, *f.startedTenants.Load())
 		}
+	}
+	n.consumers.forgetTenants(&Deletions{rows: map[entity.Tenant]*pb.StoredTenant{entity.FirstStoredTenant: {}}})
+	if !f.hasStarted(maxStartedTenants) {
+		t.Error("deleting a listed tenant stopped the consumer for an unlisted one")
 	}
 }

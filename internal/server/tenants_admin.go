@@ -116,12 +116,8 @@ func (o Operator) requireNeverConfigured(name string) error {
 	if _, ok := o.shown.Load().Tenants[name]; ok {
 		return errTenantIsConfigured.With(name)
 	}
-	if err := o.Host.CatchUp(); err != nil {
-		return err
-	}
-	view := o.DB.Snapshot()
-	known, err := entity.ReadConfiguredTenants(view)
-	if err = errors.Join(err, view.Close()); err == nil && known[name] != 0 {
+	known, err := o.Host.ConfiguredTenants()
+	if err == nil && known[name] != 0 {
 		return errTenantWasConfigured.With(name)
 	}
 	return err
@@ -312,6 +308,9 @@ func (o Operator) tenantRows(req *pb.ListTenantsRequest) (*pb.ListTenantsRespons
 		req.Prefix = "?" // It matches nothing either, but is valid in a row key.
 	}
 	reply, err := o.CallOn(entity.TenantRegistry, entity.Caller{}, "Tenants.List", req)
+	if err == nil && !o.Host.Owns(entity.TenantRegistry) {
+		err = o.Host.CatchUp() // Callers also expect the changes in this node's copy.
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -320,6 +319,9 @@ func (o Operator) tenantRows(req *pb.ListTenantsRequest) (*pb.ListTenantsRespons
 
 func (o Operator) changeRegistry(method string, req entity.Message) error {
 	_, err := o.CallOn(entity.TenantRegistry, entity.Caller{}, method, req)
+	if err == nil {
+		o.Host.SyncTenants()
+	}
 	return err
 }
 
