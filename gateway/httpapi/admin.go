@@ -216,32 +216,6 @@ type Clock struct {
 	Followed bool      `json:"followed"` // whether the server follows the system clock
 }
 
-// A TailRequest is the body of POST /admin/tail.
-type TailRequest struct {
-	Who    string `json:"who"`              // any string that uniquely identifies this client
-	Tenant string `json:"tenant,omitempty"` // empty means all tenants
-	After  uint64 `json:"after"`            // cursor from the previous response; zero starts from now
-	// Reason is the operator's justification for reading messages, and is recorded in the audit log. If it
-	// is empty, the response omits message content.
-	Reason string `json:"reason,omitempty"`
-	Sudo   string `json:"sudo,omitempty"` // the user who ran sudo, as reported by the client
-}
-
-// A TailResult is the response of POST /admin/tail.
-type TailResult struct {
-	Events  []TailEvent `json:"events"`
-	After   uint64      `json:"after"`
-	Missed  bool        `json:"missed,omitempty"` // some events are missing
-	Tenants int         `json:"tenants"`          // number of tenants being watched
-}
-
-// TailEvent is a conversation event in a TailResult.
-type TailEvent struct {
-	Tenant         string          `json:"tenant"`
-	ConversationID uint64          `json:"conversation_id"`
-	Event          json.RawMessage `json:"event"` // in the client format; the body is omitted unless a reason was given
-}
-
 // An action is the handler of a path below adminPath.
 type action struct {
 	verb string

@@ -90,7 +90,7 @@ func (a *fakeAdmin) Tail(by string, req TailRequest) (TailResult, error) {
 	if by == "" {
 		return TailResult{}, errors.New("nobody asks")
 	}
-	return TailResult{After: req.After + 1, Events: []TailEvent{{"acme", 7, json.RawMessage(`{"type":"MessageSent"}`)}}}, nil
+	return TailResult{After: TailCursor{0: req.After.Of(0) + 1}, Events: []TailEvent{{"acme", 7, json.RawMessage(`{"type":"MessageSent"}`)}}}, nil
 }
 
 // operate sends a request as the operator, with header fields as "Name: value".

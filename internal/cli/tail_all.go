@@ -38,7 +38,7 @@ func (c *TailCmd) watch(ctx context.Context, out, notes io.Writer) error {
 		switch {
 		case ctx.Err() != nil:
 			return nil
-		case err != nil && (req.After == 0 || ExitCode(err) == exitRefused):
+		case err != nil && (req.After == nil || ExitCode(err) == exitRefused):
 			return err
 		case err != nil && !lost:
 			note("the server is not responding; retrying")
@@ -46,7 +46,7 @@ func (c *TailCmd) watch(ctx context.Context, out, notes io.Writer) error {
 		case err != nil:
 			wait = watchAgain
 		default:
-			if req.After == 0 {
+			if req.After == nil {
 				note(c.greeting())
 			}
 			if news.Missed {

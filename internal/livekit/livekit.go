@@ -40,6 +40,7 @@ type Room struct {
 type Client struct {
 	Config
 	Transport http.RoundTripper
+	Skip      func(Room) bool // if set, selects the rooms that Sweep leaves to another node
 }
 
 // object is a JSON object.
@@ -61,7 +62,7 @@ func (c Client) Sweep(ctx context.Context, joined func(context.Context, Room) ([
 	}
 	var last error
 	for _, r := range list.Rooms {
-		if room, ok := c.parseRoom(r.Name); ok {
+		if room, ok := c.parseRoom(r.Name); ok && (c.Skip == nil || !c.Skip(room)) {
 			if err := c.sweepRoom(ctx, room, joined); err != nil {
 				last = err
 			}

@@ -15,7 +15,7 @@ func (n *Node) botService() service {
 				Registry: n.registry, Node: n.Host, Tenants: n.Tenants, Files: n.Files, Pool: n.outbound,
 				Requests: n.requests, Now: monotonicNow, Log: n.Log, Metrics: n.Metrics, PublicURL: n.PublicURL,
 				LongPolls:     func() httpapi.LongPollBudget { return n.Socket },
-				SendsWebhooks: func() bool { return !n.Config.Rehearsal && n.Host.Leading() != nil },
+				SendsWebhooks: n.sendsWebhooks,
 			})
 			return err
 		},
@@ -24,6 +24,11 @@ func (n *Node) botService() service {
 		StepDown: func() { n.Bots.StepDown() },
 		Stop:     infallible(func() { n.Bots.Stop() }), StopAt: stopRequests,
 	}
+}
+
+// sendsWebhooks reports whether this node makes the requests that an entity's signals cause.
+func (n *Node) sendsWebhooks(ref entity.Ref) bool {
+	return !n.Config.Rehearsal && n.Host.Leading() != nil && n.Host.Owns(ref)
 }
 
 // eventListener passes the host's events and signals to the sessions, the Bot API and callbacks.
@@ -38,19 +43,13 @@ func (l eventListener) Published(e *entity.Event) {
 	if e.Ref.Kind == pb.Kind_USER {
 		l.node.Bots.Published(e)
 	}
-	if said, ok := e.Body.(*pb.RoomMessage); ok && !l.node.Config.Rehearsal && l.node.Host.Leading() != nil {
+	if said, ok := e.Body.(*pb.RoomMessage); ok && l.node.sendsWebhooks(e.Ref) {
 		l.node.Webhooks.HandleRoomMessage(e, said)
 	}
 }
 
 // ConcernsAllNodes implements cluster.NodeSessions. A bot can poll any node.
-func (eventListener) ConcernsAllNodes(e *entity.Event) bool {
-	switch e.Body.(type) {
-	case *pb.BotUpdatesPending, *pb.InlineQueryStarted, *pb.InlineQueryAnswered, *pb.BotPollStarted, *pb.BotWebhookChanged, *pb.BotChanged:
-		return true
-	}
-	return false
-}
+func (eventListener) ConcernsAllNodes(e *entity.Event) bool { return botapi.ConcernsAllNodes(e) }
 
 // SignalsLost implements cluster.Sessions.
 func (l eventListener) SignalsLost() {

@@ -21,19 +21,27 @@ import (
 	"kith/internal/service/webhooks"
 )
 
-// callbackRPCs holds the calls to the leader, which makes all requests to callbacks.
+// callbackRPCs holds the calls to the leaders, which make all requests to callbacks.
 type callbackRPCs struct {
 	status func(entity.Tenant) (map[string]webhooks.CallbackStatus, error)
 	replay func(webhooks.Replay) (struct{}, error)
 }
 
 func (n *Node) registerCallbackRPCs() {
-	n.callbacks.status = cluster.AtLeader(n.Host, "callback_status", func(h *host.Host, t entity.Tenant) (map[string]webhooks.CallbackStatus, error) {
+	status := cluster.AtEachLeader(n.Host, "callback_status", func(h *host.Host, t entity.Tenant) (map[string]webhooks.CallbackStatus, error) {
 		return n.Webhooks.CallbackStatus(h, t)
 	})
-	n.callbacks.replay = cluster.AtLeader(n.Host, "callback_replay", func(h *host.Host, r webhooks.Replay) (struct{}, error) {
+	replay := cluster.AtEachLeader(n.Host, "callback_replay", func(h *host.Host, r webhooks.Replay) (struct{}, error) {
 		return struct{}{}, n.Webhooks.ReplayCallbacks(h, r)
 	})
+	n.callbacks.status = func(t entity.Tenant) (map[string]webhooks.CallbackStatus, error) {
+		sets, err := status(t)
+		return webhooks.MergeCallbackStatus(sets), err
+	}
+	n.callbacks.replay = func(r webhooks.Replay) (struct{}, error) {
+		_, err := replay(r)
+		return struct{}{}, err
+	}
 }
 
 // callbackApp returns a tenant's app key and the prefix of its file URLs. The public URL can depend on the

@@ -43,7 +43,7 @@ func (n *Node) relayStatus(_ string, req relayStatusRequest) (s relayStatus, err
 // relayNotices reports a cluster node that would send callers to the load balancer.
 func (n *Node) relayNotices() []monitor.Notice {
 	listen, _ := netip.ParseAddrPort(n.Calls.Addr()) // It is empty with an external TURN server.
-	if !listen.Addr().IsUnspecified() || n.Config.Calls.PublicAddress != "" || len(n.Host.Status().Nodes) < 2 {
+	if !listen.Addr().IsUnspecified() || n.Config.Calls.PublicAddress != "" || len(n.Host.Status().Nodes) < 2 && !n.Host.Sharded() {
 		return nil
 	}
 	return []monitor.Notice{{What: "This node's call relay has no public address", Page: "calls",

@@ -56,6 +56,9 @@ func (c *caseCollector) count(all []*tenancy.Tenant) map[[3]string]float64 {
 	rows, counts := c.DB.Snapshot(), map[[3]string]float64{}
 	defer rows.Close() //nolint:errcheck // A view that was only read has no error.
 	for _, t := range all {
+		if !c.Host.Owns(entity.TenantRef(t.Number)) {
+			continue // The nodes of another replica set export this tenant.
+		}
 		c.registry.Browse(rows, entity.TenantRef(t.Number), t.Policy, func(v *entity.View) {
 			for _, queue := range []pb.StaffMember_Role{pb.StaffMember_SUPPORT, pb.StaffMember_MODERATOR, pb.StaffMember_PRIVACY} {
 				row := trust.QueueCounts.Edit(v, pb.CaseCountsKey{Queue: uint32(queue)})

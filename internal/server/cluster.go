@@ -54,7 +54,7 @@ func (n *Node) openCluster() error {
 		OnShardsDeleted: func() { n.purger.noteErasure() },
 		Fail:            func(err error) { n.Failed <- err },
 	}, n.registry, n.Log)
-	n.tail = cluster.AtLeader(n.Host, "tail", n.tailAtLeader)
+	n.tail = cluster.AtEachLeader(n.Host, "tail", n.tailAtLeader)
 	n.registerCallbackRPCs()
 	return nil
 }

@@ -136,7 +136,7 @@ type Node struct {
 	fileSync      fileSyncState
 	peerConnected chan struct{} // wakes syncWithPeers
 	settingsHash  string
-	tail          func(leaderTailRequest) (httpapi.TailResult, error)
+	tail          func(leaderTailRequest) ([]setTail, error)
 
 	Draining   chan struct{}  // closed when shutdown starts
 	Failed     chan error     // receives fatal errors

@@ -3,6 +3,8 @@ package server
 import (
 	"context"
 
+	"kith/actors/cluster"
+	"kith/actors/entity"
 	"kith/actors/host"
 	"kith/actors/tenancy"
 	"kith/gateway/httpapi"
@@ -15,7 +17,7 @@ func (n *Node) pushService() service {
 		Open: func() (err error) {
 			n.push, err = push.New(push.Deps{
 				Registry: n.registry, Secret: n.DB.Secret(), Tenants: n.Tenants, Settings: n.pushSettings,
-				Version: Version, Now: n.estimatedTime, Log: n.Log, Metrics: n.Metrics,
+				Version: Version, Now: n.estimatedTime, Log: n.Log, Metrics: n.Metrics, Sets: n.newPushSets(),
 			})
 			return err
 		},
@@ -25,6 +27,31 @@ func (n *Node) pushService() service {
 		StepDown:  func() { n.push.Yield() },
 		Stop:      func(ctx context.Context) error { n.push.Stop(ctx); return nil },
 	}
+}
+
+// pushSets implements push.Sets.
+type pushSets struct {
+	node     *cluster.Node
+	dispatch func(shard uint16, all []push.Due) (struct{}, error)
+}
+
+func (n *Node) newPushSets() pushSets {
+	return pushSets{n.Host, cluster.AtOwner(n.Host, "push", func(_ *host.Host, all []push.Due) (struct{}, error) {
+		n.push.Dispatch(all...)
+		return struct{}{}, nil
+	})}
+}
+
+// SetOf implements push.Sets.
+func (s pushSets) SetOf(user entity.Ref) (set uint16, own bool) {
+	o := s.node.Ownership()
+	return o.Map.RangeOf(user.Shard()).First, o.Owns(user)
+}
+
+// Forward implements push.Sets.
+func (s pushSets) Forward(set uint16, all []push.Due) error {
+	_, err := s.dispatch(set, all)
+	return err
 }
 
 func (n *Node) mountMailbox(h *httpapi.Server) error {

@@ -11,17 +11,32 @@ import (
 
 // Tail implements httpapi.Admin.
 func (o Operator) Tail(by string, req httpapi.TailRequest) (httpapi.TailResult, error) {
-	return o.tail(leaderTailRequest{by, req})
+	sets, err := o.tail(leaderTailRequest{by, req})
+	all := httpapi.TailResult{After: httpapi.TailCursor{}, Events: []httpapi.TailEvent{}}
+	for _, s := range sets {
+		all.After[s.Set], all.Events = s.After, append(all.Events, s.Events...)
+		all.Missed, all.Tenants = all.Missed || s.Missed, s.Tenants
+	}
+	return all, err
 }
 
-// leaderTailRequest is a tail request that is forwarded to the leader.
+// A setTail is one replica set's part of an httpapi.TailResult.
+type setTail struct {
+	Set     uint16
+	After   uint64
+	Events  []httpapi.TailEvent
+	Missed  bool
+	Tenants int
+}
+
+// leaderTailRequest is a tail request that is forwarded to each leader.
 type leaderTailRequest struct {
 	By      string
 	Request httpapi.TailRequest
 }
 
-func (n *Node) tailAtLeader(h *host.Host, asked leaderTailRequest) (result httpapi.TailResult, err error) {
-	by, req := asked.By, asked.Request
+func (n *Node) tailAtLeader(h *host.Host, asked leaderTailRequest) (result setTail, err error) {
+	by, req, set := asked.By, asked.Request, h.Owned().First
 	names := map[entity.Tenant]string{}
 	for _, t := range n.Tenants.All() {
 		if req.Tenant == "" || req.Tenant == t.Name {
@@ -31,7 +46,7 @@ func (n *Node) tailAtLeader(h *host.Host, asked leaderTailRequest) (result httpa
 	if len(names) == 0 {
 		return result, errTenantNotConfigured.With(req.Tenant)
 	}
-	q := host.TailRequest{Who: req.Who, After: req.After, Wants: func(t entity.Tenant) bool { return names[t] != "" }}
+	q := host.TailRequest{Who: req.Who, After: req.After.Of(set), Wants: func(t entity.Tenant) bool { return names[t] != "" }}
 	if req.Reason != "" {
 		q.Audit = func() error { return Operator{n}.recordTail(httpapi.Sudo(by, req.Sudo), req.Reason, names) }
 	}
@@ -39,11 +54,11 @@ func (n *Node) tailAtLeader(h *host.Host, asked leaderTailRequest) (result httpa
 	if err != nil {
 		return result, err
 	}
-	result = httpapi.TailResult{After: t.Commit, Missed: t.Missed, Tenants: len(names), Events: []httpapi.TailEvent{}}
-	size := 0
+	result = setTail{Set: set, After: t.Commit, Missed: t.Missed, Tenants: len(names)}
+	size, maxBytes := 0, httpapi.MaxAdminBytes/2/len(n.Host.Sets())
 	for _, e := range t.Events {
 		shown, err := eventJSON(e, q.Audit != nil)
-		if size += len(shown); err != nil || size > httpapi.MaxAdminBytes/2 {
+		if size += len(shown); err != nil || size > maxBytes {
 			result.Missed = true
 			break
 		}

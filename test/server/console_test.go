@@ -136,7 +136,7 @@ func TestConsole_HidesContentAndAuditsAccess(t *testing.T) {
 	p.request("/admin/live", "{}", &tail)
 	s.SendText(t, "ann", talk, "canary")
 	p.await("/admin/webhooks", `"status":502`)
-	bodies := map[string]string{"user": `{"user":"bob"}`, "conversation": fmt.Sprintf(`{"id":%s}`, talk), "live": fmt.Sprintf(`{"after":%d}`, tail.After)}
+	bodies := map[string]string{"user": `{"user":"bob"}`, "conversation": fmt.Sprintf(`{"id":%s}`, talk), "live": fmt.Sprintf(`{"after":%d}`, tail.After.Of(0))}
 	all := ""
 	for range 2 {
 		for _, name := range slices.Sorted(maps.Keys(s.Console.Handlers())) {

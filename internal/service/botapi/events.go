@@ -28,6 +28,18 @@ func (s *Service) Published(e *entity.Event) {
 	}
 }
 
+// ConcernsAllNodes reports whether Published needs an event on the nodes of other replica sets, where a bot
+// may be polling or a user may be waiting for an inline answer.
+func ConcernsAllNodes(e *entity.Event) bool {
+	switch body := e.Body.(type) {
+	case *pb.BotUpdatesPending:
+		return !body.Webhook
+	case *pb.InlineQueryStarted, *pb.InlineQueryAnswered, *pb.BotPollStarted, *pb.BotWebhookChanged, *pb.AccountErased, *pb.BotChanged:
+		return true
+	}
+	return false
+}
+
 // SignalsLost makes all waiting polls check their queues, because this node may have missed signals.
 func (s *Service) SignalsLost() { s.polls.wakeAll() }
 

@@ -81,13 +81,11 @@ func (s *inlineQueries) await(ctx context.Context, id string) *recentQuery {
 func (s *inlineQueries) deliver(answer *pb.InlineQueryAnswered) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	q := s.byID[answer.QueryId]
-	if q == nil {
-		return
-	}
-	if w := s.waiters[q.user]; w != nil && w.queryID == q.QueryId {
-		w.answer <- answer.Response
-		delete(s.waiters, q.user)
+	for user, w := range s.waiters { // An answer from another replica set can arrive before its query is in byID.
+		if w.queryID == answer.QueryId {
+			w.answer <- answer.Response
+			delete(s.waiters, user)
+		}
 	}
 }
 

@@ -43,7 +43,7 @@ type Deps struct {
 
 	PublicURL     func(tenant string) string    // returns the base of a tenant's links
 	LongPolls     func() httpapi.LongPollBudget // called only while requests are served
-	SendsWebhooks func() bool                   // whether this node currently delivers webhooks; must not block
+	SendsWebhooks func(bot entity.Ref) bool     // whether this node currently delivers a bot's webhooks; must not block
 }
 
 // Service serves the Bot API and issues bot tokens. It is safe for concurrent use.

@@ -29,7 +29,7 @@ func newWebhookDispatcher(s *Service) *webhookDispatcher {
 
 // wake makes a bot's worker check the queue, and starts the worker if necessary.
 func (d *webhookDispatcher) wake(bot entity.Ref) {
-	if !d.service.SendsWebhooks() {
+	if !d.service.SendsWebhooks(bot) {
 		return
 	}
 	d.mu.Lock()

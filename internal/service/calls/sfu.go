@@ -15,15 +15,17 @@ import (
 // roomSweepInterval is about how long a former participant can stay connected to LiveKit.
 const roomSweepInterval = 5 * time.Second
 
-// SweepRooms disconnects former participants from LiveKit, until ctx is done. Only the leader does the work. It
-// keeps no state, so it also covers calls that ended during a restart or a failover.
+// SweepRooms disconnects former participants from LiveKit, until ctx is done. Each leader sweeps its own calls.
+// It keeps no state, so it also covers calls that ended during a restart or a failover.
 func (s *Service) SweepRooms(ctx context.Context) {
 	if s.config.LiveKit.URL == "" {
 		return
 	}
 	transport := outbound.NewTransport(true)
 	defer transport.CloseIdleConnections()
-	client := livekit.Client{Config: s.config.LiveKit, Transport: transport}
+	client := livekit.Client{Config: s.config.LiveKit, Transport: transport, Skip: func(room livekit.Room) bool {
+		return !s.Node.Owns(entity.Conversation(entity.Tenant(room.Tenant), room.Conversation))
+	}}
 	for failing := false; ; {
 		select {
 		case <-ctx.Done():

@@ -11,6 +11,9 @@ import (
 // caseNotices returns a notice if cases await the tenant's staff. It identifies no user, so it needs no audit
 // entry.
 func (t tenant) caseNotices() []monitor.Notice {
+	if !t.Host.Owns(entity.TenantRef(t.number)) {
+		return nil // The tenant's replica set reports its cases.
+	}
 	var open, severe, overdue int32
 	err := t.browse(entity.TenantRef(t.number), func(v *entity.View) {
 		for _, queue := range trust.QueueCounts.Scan(v, nil) {

@@ -57,6 +57,7 @@ type Console struct {
 	Diagnostics   DiagnosticTotals
 	FlushAdCounts func(context.Context) // stores this node's pending views and clicks
 
+	others  otherSets
 	recent  recentViews
 	stats   tableStats
 	notices tenancy.Summary[[]monitor.Notice]
@@ -122,11 +123,16 @@ func (c *Console) overview(_ string, req OverviewRequest) (o Overview, err error
 		return o, err
 	}
 	o.Notices = append(o.Notices, c.Notices()...)
-	o.Notices = append(o.Notices, c.notices.Get(c.Host.Served, time.Now(), c.tenantNotices)...)
-	switch o.DeadLetters, err = c.Host.CountDeadLetters(maxCounted); {
-	case err != nil: // Still return the overview, which matters most when the store is damaged.
-		o.Notices = append(o.Notices, monitor.Notice{What: "The dead letters cannot be read", Why: err.Error(), Page: "log"})
-	case o.DeadLetters > 0:
+	listed := map[string]bool{}
+	for _, set := range append([]setProblems{c.problems(none{})}, c.others.problems(none{})...) {
+		o.DeadLetters = min(o.DeadLetters+set.DeadLetters, maxCounted)
+		for _, notice := range set.Notices {
+			if !listed[notice.What] { // A webhook usually fails in every set.
+				listed[notice.What], o.Notices = true, append(o.Notices, notice)
+			}
+		}
+	}
+	if o.DeadLetters > 0 {
 		o.Notices = append(o.Notices, monitor.Notice{What: "There are dead letters", Why: "Some commands or webhook events could not be " +
 			"delivered. Fix the cause, then replay them.", Page: "deadletters"})
 	}

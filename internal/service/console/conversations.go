@@ -81,8 +81,9 @@ func members(v *entity.View, after uint64) *page[member] {
 }
 
 type liveRequest struct {
-	listRequest
-	Who string `json:"who"` // an arbitrary ID that is unique to the browser tab
+	tenantRequest
+	After httpapi.TailCursor `json:"after"`
+	Who   string             `json:"who"` // an arbitrary ID that is unique to the browser tab
 }
 
 // live returns recent events like `kith tail --all`, but never includes message content.

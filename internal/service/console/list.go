@@ -13,7 +13,7 @@ import (
 const pageSize, maxScanned = 50, 1000
 
 func (c *Console) browse(ref entity.Ref, look func(*entity.View)) error {
-	rows := c.Host.Storage.Snapshot()
+	rows := c.Host.ClusterView()
 	if out := c.Host.Registry.Browse(rows, ref, c.Host.Policy(ref.Tenant), look); out.Err != nil {
 		return errors.Join(out.Err, rows.Close())
 	}
@@ -42,15 +42,20 @@ func list[T any](c *Console, operator string, req listRequest, kind pb.Kind, act
 	if err != nil {
 		return p, err
 	}
-	rows := c.Host.Storage.Snapshot()
-	refs, err := entity.EntitiesAfter(rows, entity.Ref{Tenant: t.number, Kind: kind, ID: req.After}, maxScanned+1)
-	err = errors.Join(err, rows.Close())
-	for i := 0; i < len(refs) && err == nil; i++ {
-		if len(p.Items) == pageSize || i == maxScanned {
-			p.Next = refs[i-1].ID
+	last := entity.Ref{Tenant: t.number, Kind: kind, ID: req.After}
+	for scanned := 0; err == nil; scanned++ {
+		rows := c.Host.ClusterView()
+		var next []entity.Ref
+		next, err = entity.EntitiesAfter(rows, last, 1) // Reading ahead would cost an RPC per entity of another set.
+		if err = errors.Join(err, rows.Close()); err != nil || len(next) == 0 {
 			break
 		}
-		err = c.browse(refs[i], func(v *entity.View) {
+		if len(p.Items) == pageSize || scanned == maxScanned {
+			p.Next = last.ID
+			break
+		}
+		last = next[0]
+		err = c.browse(last, func(v *entity.View) {
 			if one := item(v); one != nil {
 				p.Items = append(p.Items, one)
 			}

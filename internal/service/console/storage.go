@@ -62,7 +62,7 @@ func (c *Console) storage(operator string, req tenantRequest) (all tables, err e
 		n.TableStats, n.pieces = entity.TableStats{}, 0
 	}
 	if !n.Done {
-		rows := c.Host.Storage.Snapshot()
+		rows := c.Host.ClusterView()
 		err, n.at = errors.Join(n.Count(rows, statsRows), rows.Close()), time.Now()
 		n.pieces++
 	}

@@ -16,12 +16,20 @@ type webhook struct {
 func (c *Console) webhooks(operator string, req tenantRequest) (w webhook, err error) {
 	t, err := c.tenant(operator, req)
 	if err == nil {
-		w.Status, w.Configured = c.Webhooks.Status(t.number)
+		w.Status, w.Configured = t.webhookStatus()
 		var owed []entity.JournalEntry
 		owed, err = c.Host.PendingEvents(webhooks.ConsumerName, t.number, false)
 		w.Waiting = len(owed)
 	}
 	return w, err
+}
+
+func (t tenant) webhookStatus() (s webhooks.Status, configured bool) {
+	s, configured = t.Webhooks.Status(t.number)
+	for _, other := range t.others.webhook(t.number) {
+		s.Add(other)
+	}
+	return s, configured
 }
 
 // redeliverRequest asks to deliver a webhook event again.
@@ -38,16 +46,26 @@ func (c *Console) redeliver(operator string, req redeliverRequest) (none, error)
 	if err != nil {
 		return none{}, err
 	}
-	status, _ := c.Webhooks.Status(t.number)
+	status, _ := t.webhookStatus()
 	named := req.ConversationID != 0
 	if named && !slices.ContainsFunc(status.Attempts, func(a webhooks.Attempt) bool { return a.ConversationID == req.ConversationID && a.Seq == req.Seq }) {
 		return none{}, errWebhookAttemptNotFound
 	}
 	c.Webhooks.Resume(t.number)
+	c.others.resume(t.number)
 	event := entity.JournalEntry{Ref: entity.Conversation(t.number, req.ConversationID), Seq: req.Seq}
 	owed, err := c.Host.PendingEvents(webhooks.ConsumerName, t.number, true)
 	if err == nil && named && !slices.Contains(owed, event) {
-		c.Webhooks.Handle(event, func(error) {}) // The result appears in the list of attempts.
+		c.resend(event)
+		c.others.resend(event)
 	}
 	return none{}, err
+}
+
+// resend delivers an event again if it belongs to this node's replica set.
+func (c *Console) resend(event entity.JournalEntry) none {
+	if c.Host.Owns(event.Ref) {
+		c.Webhooks.Handle(event, func(error) {}) // The result appears in the list of attempts.
+	}
+	return none{}
 }

@@ -38,7 +38,7 @@ type Deps struct {
 	DeriveKey func(t *tenancy.Tenant, purpose string) []byte // returns 32 secret bytes, the same on every node
 	ValidOrg  func(org string) bool                          // false for the server's own paths, such as "v1"
 
-	// These run the webhooks.Worker methods of the same name on the leader.
+	// These run the webhooks.Worker methods of the same name on the leader of each replica set.
 	CallbackStatus  func(entity.Tenant) (map[string]webhooks.CallbackStatus, error)
 	ReplayCallbacks func(webhooks.Replay) (struct{}, error)
 }

@@ -31,15 +31,6 @@ type sender struct {
 	pending   *pb.PushTarget // set if more notifications became due while running; guarded by Worker.mu
 }
 
-// dispatch starts a sender for each device that has none.
-func (w *Worker) dispatch(t entity.Tenant, user string, due []*pb.PushTarget) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	for _, target := range due {
-		w.startSender(deviceKey{tenant: t, user: user, device: target.DeviceId}, target)
-	}
-}
-
 // NotifyMailbox tells a device that a secret chat has a new message. It does not block or store anything, so a
 // failure or a restart loses the notification.
 func (w *Worker) NotifyMailbox(t entity.Tenant, user, device string) {
@@ -49,9 +40,7 @@ func (w *Worker) NotifyMailbox(t entity.Tenant, user, device string) {
 	}
 	w.node.Submit(call, func(r entity.Result) {
 		if composed, _ := r.Reply.(*pb.ComposePushResponse); composed.GetTarget() != nil {
-			w.mu.Lock()
-			defer w.mu.Unlock()
-			w.startSender(deviceKey{tenant: t, user: user, device: device, mailbox: true}, composed.Target)
+			w.group.Go(func() { w.route(Due{Tenant: t, User: user, Targets: []*pb.PushTarget{composed.Target}, Mailbox: true}) })
 		}
 	})
 }
@@ -121,7 +110,7 @@ func (w *Worker) attempt(s *sender) *pb.RecordPushResultRequest {
 	if to := composed.Target; s.pool.key != poolKeyOf(s.deviceKey.tenant, to) {
 		// The device has switched providers. Dispatch again, so that the new provider does not use this
 		// pool's slots or affect its health.
-		w.dispatch(s.deviceKey.tenant, s.user, []*pb.PushTarget{to})
+		w.Dispatch(Due{Tenant: s.deviceKey.tenant, User: s.user, Targets: []*pb.PushTarget{to}})
 		return nil
 	}
 	report := &pb.RecordPushResultRequest{DeviceId: s.device, Notice: composed.Notice, TokenTurn: composed.TokenTurn}

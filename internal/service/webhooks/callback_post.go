@@ -104,9 +104,17 @@ func (w *Worker) deliverCallback(ctx context.Context, tq *tenantQueue, e *endpoi
 		how, a.Status, err = e.postCallback(ctx, b, io.Discard)
 		w.recordAttempt(tq, a, err)
 	}
-	send("chat", b.To)
+	var offline []string
 	for _, id := range shown.Recipients {
-		if err == nil && !w.config.Online(tq.number, id) {
+		if online, err := w.config.Online(tq.number, id); err != nil {
+			return unreadable, fmt.Errorf("read a recipient's presence: %w", err)
+		} else if !online {
+			offline = append(offline, id)
+		}
+	}
+	send("chat", b.To)
+	for _, id := range offline {
+		if err == nil {
 			send("chat_offline", id)
 		}
 	}

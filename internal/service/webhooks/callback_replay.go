@@ -69,6 +69,26 @@ func (w *Worker) CallbackStatus(outbox Outbox, t entity.Tenant) (map[string]Call
 	return all, nil
 }
 
+// MergeCallbackStatus combines the results of CallbackStatus from the leaders of all replica sets.
+func MergeCallbackStatus(sets []map[string]CallbackStatus) map[string]CallbackStatus {
+	all := map[string]CallbackStatus{}
+	for _, set := range sets {
+		for id, s := range set {
+			sum, ok := all[id]
+			if !ok {
+				sum.Pending, sum.Replays = map[int64]int{}, map[int64]int{}
+			}
+			for bucket, events := range s.Pending {
+				sum.Pending[bucket] += events
+				sum.Replays[bucket] = max(sum.Replays[bucket], s.Replays[bucket])
+			}
+			sum.Attempts = mergeAttempts(sum.Attempts, s.Attempts)
+			all[id] = sum
+		}
+	}
+	return all
+}
+
 // ReplayCallbacks starts a replay and returns without waiting for the deliveries. Call it on the leader.
 func (w *Worker) ReplayCallbacks(outbox Outbox, r Replay) error {
 	status, err := w.CallbackStatus(outbox, r.Tenant)

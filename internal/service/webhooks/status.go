@@ -1,6 +1,7 @@
 package webhooks
 
 import (
+	"cmp"
 	"fmt"
 	"net/url"
 	"slices"
@@ -58,6 +59,20 @@ func (w *Worker) Status(t entity.Tenant) (s Status, ok bool) {
 	}
 	slices.Reverse(s.Attempts)
 	return s, true
+}
+
+// Add adds the status of the same webhook in another replica set.
+func (s *Status) Add(other Status) {
+	s.Failures, s.Error, s.Attempts = s.Failures+other.Failures, cmp.Or(s.Error, other.Error), mergeAttempts(s.Attempts, other.Attempts)
+}
+
+// mergeAttempts returns the newest attempts of two lists, each of which has the newest first.
+func mergeAttempts(a, b []Attempt) []Attempt {
+	all := append(slices.Clip(a), b...)
+	if len(a) > 0 {
+		slices.SortStableFunc(all, func(a, b Attempt) int { return b.At.Compare(a.At) })
+	}
+	return all[:min(len(all), maxRecentAttempts)]
 }
 
 // Resume ends the circuit breaker's pause, so that the tenant's endpoint can be retried immediately.
