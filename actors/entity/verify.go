@@ -55,13 +55,18 @@ const progressRows = 100_000
 //
 // It calls report for each problem, and periodically calls progress if that is not nil.
 func (r *Registry) Verify(rows Reader, report func(Problem), progress func(VerifyStats)) (VerifyStats, error) {
-	w := verifier{reg: r, rows: rows, report: report, erased: map[Ref]bool{}}
+	return r.VerifyPart(StorePart{rows, AllShards}, report, progress)
+}
+
+// VerifyPart is like Verify for the store of one replica set. It skips the checks that need other shards.
+func (r *Registry) VerifyPart(part StorePart, report func(Problem), progress func(VerifyStats)) (VerifyStats, error) {
+	w := verifier{reg: r, rows: part.Rows, owned: part.Shards, report: report, erased: map[Ref]bool{}}
 	pol, _ := policy.Profile("dev") // Policies are not in the store, and checks do not need them.
 	w.policy = &pol
 	if err := w.readNode(); err != nil {
 		return w.stats, err
 	}
-	err := rows.Scan(nil, nil, false, func(key, val []byte) bool {
+	err := w.rows.Scan(nil, nil, false, func(key, val []byte) bool {
 		w.row(key, val)
 		if w.stats.Rows%progressRows == 0 && progress != nil {
 			progress(w.stats)
@@ -82,6 +87,7 @@ func (r *Registry) Verify(rows Reader, report func(Problem), progress func(Verif
 type verifier struct {
 	reg    *Registry
 	rows   Reader
+	owned  ShardRange
 	report func(Problem)
 	stats  VerifyStats
 	err    error // read error that stops the scan
@@ -133,6 +139,9 @@ func (w *verifier) row(key, val []byte) {
 		return
 	}
 	shard := binary.BigEndian.Uint16(key)
+	if shard < Shards && !w.owned.Has(shard) {
+		return
+	}
 	if at == systemPrefixBytes {
 		w.enter(Ref{}, shard)
 		w.checkSystemRow(shard, table, rest, val)
@@ -374,7 +383,7 @@ func (w *verifier) checkInbox(key Key, row *pb.InboxPosition) {
 		w.problem("it has received a tell from %s, and the key %x of that row is invalid", from, []byte(key))
 		return
 	}
-	if sent := w.lastSent(from); row.Number == 0 || row.Number > sent {
+	if sent := w.lastSent(from); row.Number == 0 || row.Number > sent && w.owned.Has(from.Shard()) {
 		w.problem("it has received tell %d from %s, which has only sent %d", row.Number, from, sent)
 	}
 }
