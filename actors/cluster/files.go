@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -177,7 +178,7 @@ func (f *Files) askOthers(ctx context.Context, req *clusterpb.GetObjectRequest, 
 		}
 		reading, cancel := context.WithCancel(ctx)
 		p.whileAlive(reading, cancel)
-		body, err := g.getObject(reading, p, req)
+		body, err := g.getObject(reading, p.address(), req)
 		if err == nil {
 			if err = take(cancelOnClose{body, cancel}); err == nil {
 				return nil
@@ -235,21 +236,52 @@ func (f *Files) Upload(ctx context.Context, name string, length uint64, fileByte
 	if !f.node.Clustered() {
 		return nil, objects.ErrNotFound
 	}
-	return f.fromOthers(ctx, &clusterpb.GetObjectRequest{Name: name, Length: fileBytes, Upload: true, UploadValidBytes: length})
+	req := &clusterpb.GetObjectRequest{Name: name, Length: fileBytes, Upload: true, UploadValidBytes: length}
+	body, err := f.fromOthers(ctx, req)
+	if err == nil {
+		return body, nil
+	}
+	g := f.node.group.Load()
+	for _, from := range g.nodesInOtherSets() {
+		reading, cancel := context.WithCancel(ctx)
+		stalled := time.AfterFunc(downTimeout, cancel)
+		body, err := g.getObject(reading, from, req)
+		if stalled.Stop() && err == nil {
+			return cancelOnClose{body, cancel}, nil
+		}
+		cancel()
+	}
+	return nil, err
 }
 
-// DeleteCopies asks all peers to delete their copies of an object. Errors are ignored, because a peer that
-// misses the request deletes its copy during its next file sync.
+// nodesInOtherSets returns the live nodes of the other replica sets.
+func (g *group) nodesInOtherSets() (all []address) {
+	for _, l := range g.sets.clientLinks() {
+		if l.responds(livenessTimeout) {
+			all = append(all, address{addr: l.addr})
+		}
+	}
+	return all
+}
+
+// DeleteCopies asks the other nodes of all replica sets to delete their copies of an object. Errors are ignored,
+// because a node that misses the request deletes its copy during its next file sync.
 func (f *Files) DeleteCopies(ctx context.Context, name string) {
 	g := f.node.group.Load()
 	if g == nil {
 		return
 	}
+	nodes := g.nodesInOtherSets()
 	for _, p := range *g.peers.Load() {
 		if p.alive() {
-			asking, cancel := context.WithTimeout(ctx, downTimeout)
-			_, _ = g.transport.client(p.address()).DeleteObject(asking, &clusterpb.DeleteObjectRequest{Name: name}) // See above.
-			cancel()
+			nodes = append(nodes, p.address())
 		}
 	}
+	ctx, cancel := context.WithTimeout(ctx, downTimeout)
+	defer cancel()
+	var calls sync.WaitGroup
+	for _, to := range nodes {
+		calls.Go(func() { _, _ = g.transport.client(to).DeleteObject(ctx, &clusterpb.DeleteObjectRequest{Name: name}) }) // See above.
+	}
+	calls.Wait()
 }

@@ -41,9 +41,9 @@ func (s service) PutObject(stream clusterpb.Cluster_PutObjectServer) error {
 	return stream.SendAndClose(&clusterpb.Empty{})
 }
 
-// getObject opens an object on a peer. Cancel ctx to close it.
-func (g *group) getObject(ctx context.Context, p *peer, req *clusterpb.GetObjectRequest) (io.Reader, error) {
-	stream, err := g.transport.bulkClient(p.address()).GetObject(ctx, req)
+// getObject opens an object on another node. Cancel ctx to close it.
+func (g *group) getObject(ctx context.Context, from address, req *clusterpb.GetObjectRequest) (io.Reader, error) {
+	stream, err := g.transport.bulkClient(from).GetObject(ctx, req)
 	if err == nil {
 		_, err = stream.Recv()
 	}

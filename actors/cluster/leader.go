@@ -128,6 +128,8 @@ func (g *group) propose(term uint64, e *entry) error {
 	if err != nil {
 		return err
 	}
+	g.proposing.RLock()
+	defer g.proposing.RUnlock()
 	result, began := make(chan error, 1), time.Now()
 	g.member.Propose(term, data, e, func(err error) { result <- err })
 	err = <-result

@@ -74,12 +74,16 @@ type Node struct {
 	leaving     atomic.Bool
 
 	rpcs leaderRPCs
+
+	cuts   cutRPCs
+	leases sync.Map // from the ID of a cut to *leasedSnapshot
 }
 
 // New returns an idle Node. Call Open and then Begin to start it.
 func New(cfg Config, registry *entity.Registry, log *slog.Logger) *Node {
 	n := &Node{Config: cfg, Registry: registry, Log: log}
 	n.rpcs.register(n)
+	n.cuts.register(n)
 	return n
 }
 

@@ -30,8 +30,10 @@ type clusterView struct {
 }
 
 // Get implements entity.Reader.
-func (v clusterView) Get(key []byte) (val []byte, ok bool, err error) {
-	err = v.Scan(key, append(slices.Clip(key), 0), false, func(_, found []byte) bool {
+func (v clusterView) Get(key []byte) ([]byte, bool, error) { return getByScan(v, key) }
+
+func getByScan(rows entity.Reader, key []byte) (val []byte, ok bool, err error) {
+	err = rows.Scan(key, append(slices.Clip(key), 0), false, func(_, found []byte) bool {
 		val, ok = append([]byte{}, found...), true
 		return false
 	})
@@ -39,8 +41,20 @@ func (v clusterView) Get(key []byte) (val []byte, ok bool, err error) {
 }
 
 // Scan implements entity.Reader.
-func (v clusterView) Scan(lower, upper []byte, reverse bool, yield func(key, val []byte) bool) (err error) {
-	ranges, more := append(v.Map.Ranges(), entity.ShardRange{First: nodeShard}), true
+func (v clusterView) Scan(lower, upper []byte, reverse bool, yield func(key, val []byte) bool) error {
+	return scanBySet(v.Map, lower, upper, reverse, yield, func(shards entity.ShardRange, from, to []byte, visit rowVisitor) error {
+		if shards.First == nodeShard || shards.First == v.Set {
+			return v.Snapshot.Scan(from, to, reverse, visit)
+		}
+		return v.scanRemote(shards, from, to, reverse, visit)
+	})
+}
+
+type rowVisitor = func(key, val []byte) bool
+
+// scanBySet divides a scan into one for each replica set, and one for the node rows.
+func scanBySet(sets entity.ShardMap, lower, upper []byte, reverse bool, yield rowVisitor, scan func(shards entity.ShardRange, from, to []byte, visit rowVisitor) error) (err error) {
+	ranges, more := append(sets.Ranges(), entity.ShardRange{First: nodeShard}), true
 	if reverse {
 		slices.Reverse(ranges)
 	}
@@ -57,12 +71,8 @@ func (v clusterView) Scan(lower, upper []byte, reverse bool, yield func(key, val
 		if shards.First == nodeShard || upper != nil && bytes.Compare(upper, to) < 0 {
 			to = upper
 		}
-		switch {
-		case to != nil && bytes.Compare(from, to) >= 0:
-		case shards.First == nodeShard || shards.First == v.Set:
-			err = v.Snapshot.Scan(from, to, reverse, visit)
-		default:
-			err = v.scanRemote(shards, from, to, reverse, visit)
+		if to == nil || bytes.Compare(from, to) < 0 {
+			err = scan(shards, from, to, visit)
 		}
 	}
 	return err

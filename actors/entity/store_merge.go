@@ -2,7 +2,6 @@ package entity
 
 import (
 	"bytes"
-	"encoding/binary"
 	"errors"
 	"maps"
 	"slices"
@@ -85,7 +84,7 @@ func (m *storeMerger) addTenant(name string, row *pb.TenantNumber) {
 }
 
 func (m *storeMerger) copyShards(p StorePart) (failed error) {
-	lower, upper := binary.BigEndian.AppendUint16(nil, p.Shards.First), binary.BigEndian.AppendUint16(nil, p.Shards.End)
+	lower, upper := p.Shards.Keys()
 	err := p.Rows.Scan(lower, upper, false, func(key, val []byte) bool {
 		failed = m.put(Write{Key: key, Val: val})
 		return failed == nil

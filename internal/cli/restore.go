@@ -15,6 +15,7 @@ import (
 
 	"github.com/dustin/go-humanize"
 
+	"kith/actors/cluster"
 	"kith/actors/entity"
 	"kith/gateway/auth"
 	"kith/gateway/httpapi"
@@ -213,8 +214,8 @@ old passwords and revoked server keys work again, and newer account deletion req
 Notify your users and review kith key list.`
 
 func (c *RestoreCmd) verify(from unlockedStore, terminal io.Writer) error {
-	if c.NoVerify || c.Salvage {
-		return requireAccess(from.Location)
+	if err := requireRestorable(from.Location); err != nil || c.NoVerify || c.Salvage {
+		return err
 	}
 	report, err := verify(from, c.FilesFrom, terminal, func(entity.Problem, int) error { return nil }, 1)
 	if err != nil || report.OK {
@@ -228,12 +229,16 @@ func (c *RestoreCmd) verify(from unlockedStore, terminal io.Writer) error {
 		plural(report.Counts.Problems, "problem"), report.Problems[0].Entity, report.Problems[0].Text, c.Src, anyway)
 }
 
-// requireAccess returns an error if the store is in use, or needs a key that its keyring lacks. It ignores damage.
-func requireAccess(store storage.Location) error {
+// requireRestorable returns an error if the store is in use, needs a key that its keyring lacks, or has only some
+// shards. It ignores damage.
+func requireRestorable(store storage.Location) error {
 	db, err := storage.Open(storage.Config{Dir: store.Dir, Keys: store.Keys, Salvage: func(string, error) {}, Logger: slog.New(slog.DiscardHandler)})
 	switch {
 	case err == nil:
-		return db.Close()
+		if shards, _ := cluster.StoredShards(db); shards != entity.AllShards { // Damage yields all shards.
+			err = fmt.Errorf("%s belongs to one of several replica sets, and has only shards %s; restore a backup, which has all shards", store.Dir, shards)
+		}
+		return errors.Join(err, db.Close())
 	case errors.Is(err, keyring.ErrUnknownKey), errors.Is(err, storage.ErrInUse):
 		return err
 	}

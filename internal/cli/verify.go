@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"kith/actors/cluster"
 	"kith/actors/entity"
 	feature "kith/actors/feature/files"
 	"kith/internal/backup"
@@ -61,6 +62,7 @@ func (c *VerifyCmd) Run() error { return c.Execute(os.Stdout, os.Stderr) }
 type verifyReport struct {
 	OK       bool               `json:"ok"`
 	Store    string             `json:"store"`
+	Shards   string             `json:"shards"` // "0-63", unless the store belongs to one of several replica sets
 	Counts   entity.VerifyStats `json:"counts"`
 	Damaged  bool               `json:"damaged"`  // part of the store is unreadable
 	Problems []verifyProblem    `json:"problems"` // limited by --most
@@ -120,6 +122,9 @@ func (c *VerifyCmd) report(cfg config.Config, dir, name string, out, terminal io
 		if report.OK && !report.FilesChecked {
 			note = "Uploaded files were not checked because they are stored elsewhere. To check them, run kith files check " +
 				"on the running server.\n"
+		}
+		if report.Shards != entity.AllShards.String() {
+			note += "This store has only shards " + report.Shards + ". To check all replica sets together, verify a backup.\n"
 		}
 		all := report.Counts
 		_, err = fmt.Fprintf(out, "%s%s: %s, %s, %s, %s, %s pending, %s; problems: %d\n", note, name, plural(all.Entities, "entity"), plural(all.Events, "event"),
@@ -212,10 +217,13 @@ func verify(store unlockedStore, filesDir string, terminal io.Writer, found func
 	defer func() { err = errors.Join(err, db.Close()) }()
 	view := db.View()
 	defer func() { err = errors.Join(err, view.Close()) }()
-	report.Counts, err = registry.Verify(storage.SkipDamaged(view, func(l storage.Gap) { damage(lostText(l)) }), problem, func(so entity.VerifyStats) {
+	part := entity.StorePart{Rows: storage.SkipDamaged(view, func(l storage.Gap) { damage(lostText(l)) })}
+	part.Shards, _ = cluster.StoredShards(view) // The scan reports an unreadable row.
+	report.Shards = part.Shards.String()
+	report.Counts, err = registry.VerifyPart(part, problem, func(so entity.VerifyStats) {
 		far.show("%d rows, %d entities, %d problems", so.Rows, so.Entities, n)
 	})
-	if err == nil && !report.Damaged {
+	if err == nil && !report.Damaged && part.Shards == entity.AllShards {
 		var unread error
 		if report.FilesChecked, unread = verifyObjects(registry.WithSecret(db.Secret()), view, store.Dir, filesDir, problem); unread != nil {
 			problem(entity.Problem{Text: "cannot check uploaded files: " + unread.Error()})

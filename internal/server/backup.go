@@ -136,7 +136,7 @@ func (n *Node) writeBackup(ctx context.Context, b backup.Info) (location string,
 	if err := n.requireBackupSpace(n.checkpointBytes(temp)); err != nil {
 		return "", copied, err
 	}
-	if copied, err = n.copyAll(temp); err != nil {
+	if copied, err = n.copyAll(ctx, temp); err != nil {
 		return "", copied, err
 	}
 	if err := n.backUpKeys(temp); err != nil {
@@ -230,9 +230,9 @@ const backupCacheBytes = 8 << 20
 
 // copyAll writes a checkpoint and its uploaded files to a new directory. It pauses file deletions, so
 // every object that the checkpoint references still exists.
-func (n *Node) copyAll(dir string) (done httpapi.BackupFiles, err error) {
-	if n.Config.Files.S3.Set() {
-		return httpapi.BackupFiles{InS3: true}, n.DB.Checkpoint(dir)
+func (n *Node) copyAll(ctx context.Context, dir string) (done httpapi.BackupFiles, err error) {
+	if n.Config.Files.S3.Set() || n.Host.Sharded() {
+		return httpapi.BackupFiles{InS3: true}, n.Host.Checkpoint(ctx, dir, dir+backup.UnfinishedSuffix, n.requireBackupSpace)
 	}
 	err = n.Files.WithoutDeletions(func(ctx context.Context) error {
 		err := n.DB.Checkpoint(dir)

@@ -89,7 +89,7 @@ func (n *Node) scheduledBackup(ctx context.Context) error {
 }
 
 func (n *Node) isBackupDue() bool {
-	if n.backups.schedule == nil || n.Host.Leading() == nil {
+	if n.backups.schedule == nil || n.Host.Leading() == nil || !n.Host.Owned().Has(0) { // The first set backs up all sets.
 		return false
 	}
 	return n.lastBackup().IsZero() || n.backupOverdue() > 0
@@ -115,6 +115,9 @@ func (n *Node) nextBackup() time.Time {
 // lastBackup returns the time of the newest successful backup of any node, or the zero time.
 func (n *Node) lastBackup() time.Time {
 	last := n.lastListedBackup()
+	if others, _ := n.Host.BackupsInOtherSets(); others.After(last) {
+		last = others
+	}
 	for _, peer := range n.Host.Status().Nodes {
 		if peer.Backup.After(last) {
 			last = peer.Backup
@@ -160,6 +163,9 @@ func (n *Node) applyRetention(ctx context.Context) {
 // newerBackupOnLeader returns the time of the leader's last backup if it is stored on another node's disk
 // and is newer than all local backups. Otherwise it returns the zero time.
 func (n *Node) newerBackupOnLeader() time.Time {
+	if _, at := n.Host.BackupsInOtherSets(); n.backups.Bucket == nil && at.After(n.lastListedBackup()) {
+		return at
+	}
 	status := n.Host.Status()
 	for _, peer := range status.Nodes {
 		isLeader := peer.Name == status.Leader && peer.Name != status.Node && peer.Running

@@ -173,7 +173,7 @@ func (n *Node) syncWithPeers() {
 // the caller must read before catching up with the leader.
 func (n *Node) repairFiles(ctx context.Context, requested uint64) error {
 	hasAll := n.fileSync.begin(requested, n.Host.Applied())
-	if n.Config.Files.S3.Set() {
+	if n.Config.Files.S3.Set() || n.Host.Sharded() {
 		hasAll()
 		return n.Files.DeleteStaleUploads(n.unfinishedUploads)
 	}

@@ -126,9 +126,10 @@ func (n *Node) isOnDataDisk(h keyring.HolderConfig) bool {
 
 // runHolderProbes checks the key holders at startup and then periodically, until the node stops.
 func (n *Node) runHolderProbes() {
-	for first := true; n.DB.Keys() != nil && n.checkRunning() == nil; first = false {
-		if first || n.holders.plaintextFiles.Load() { // Another node may have converted them.
-			_, _, _ = n.countPlaintextFiles() // The store reports its own read errors.
+	for counted := false; n.DB.Keys() != nil && n.checkRunning() == nil; {
+		if !counted || n.holders.plaintextFiles.Load() { // Another node may have converted them.
+			_, _, err := n.countPlaintextFiles()
+			counted = err == nil || !n.Host.Sharded() // Another set may still be starting. The store reports its own read errors.
 		}
 		if n.probeHolders() {
 			n.sleep(holderProbeInterval)

@@ -7,7 +7,6 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	feature "kith/actors/feature/files"
 	"kith/gateway/httpapi"
 	"kith/internal/legal"
 	"kith/internal/monitor"
@@ -44,7 +43,7 @@ func (o Operator) checkEncryption(_ string, req httpapi.EncryptionRequest) (http
 
 // countPlaintextFiles scans the store, and updates the privacy text.
 func (n *Node) countPlaintextFiles() (files, bytes uint64, err error) {
-	if files, bytes, err = feature.PlaintextObjects(n.Host.Registry, n.DB); err == nil {
+	if files, bytes, err = n.plaintextObjects(); err == nil {
 		n.holders.plaintextFiles.Store(files > 0 && n.DB.Keys() != nil)
 	}
 	return files, bytes, err

@@ -47,6 +47,7 @@ func (n *Node) fileService() service {
 
 // openFiles creates the file service, which handles uploads and downloads.
 func (n *Node) openFiles() error {
+	n.registerFileScans()
 	registry := n.registry
 	if err := cmp.Or(n.Config.RequireNoStrayObjects(), n.requireFilesDisk(registry)); err != nil {
 		return fmt.Errorf("file storage: %w", err)
@@ -151,16 +152,6 @@ func (n *Node) cleanUpFiles() {
 	}
 }
 
-func (n *Node) unfinishedUploads(keep func(name string)) error {
-	rows := n.DB.Snapshot()
-	return errors.Join(feature.UnfinishedUploads(n.Host.Registry, rows, func(t entity.Tenant, names []string) error {
-		for _, name := range names {
-			keep(files.Name(t, name))
-		}
-		return n.checkRunning()
-	}), rows.Close())
-}
-
 // deleteDiscarded processes a tenant's pending file deletions in batches. It stops when none are left, or
 // after a batch with an error.
 func (n *Node) deleteDiscarded(t *tenancy.Tenant) error {
@@ -168,6 +159,7 @@ func (n *Node) deleteDiscarded(t *tenancy.Tenant) error {
 		rows := n.DB.Snapshot()
 		all, err := feature.PendingDeletions(n.Host.Registry, rows, t.Number, t.Policy)
 		err = errors.Join(err, rows.Close())
+		all = slices.DeleteFunc(all, func(e entity.JournalEntry) bool { return !n.Host.Owns(e.Ref) }) // Left by an unfinished split.
 		for _, e := range all {
 			if n.checkRunning() != nil {
 				return nil
@@ -246,7 +238,7 @@ func (o Operator) CheckFiles(req httpapi.FilesCheckRequest) (any, error) {
 // readObjects verifies or encrypts objects. This can take hours, so it avoids a snapshot, which would pin
 // deleted rows.
 func (n *Node) readObjects(req httpapi.FilesCheckRequest, done *files.CheckResult) error {
-	err := feature.Objects(n.Host.Registry, n.DB, func(o feature.Object) error {
+	err := feature.Objects(n.Host.Registry, latestRows{n.Host}, func(o feature.Object) error {
 		switch {
 		case req.Encrypt && o.IsPlaintext() && o.Replace != nil && n.Tenants.Get(o.Tenant) != nil:
 			return n.Files.EncryptObject(o.Tenant, StoredObject(o), o.Replace, done)
@@ -272,8 +264,13 @@ func StoredObject(o feature.Object) objects.Object {
 }
 
 func (n *Node) checkFiles(deleteUnnamed bool, settled time.Time) (files.CheckResult, error) {
+	ctx, cancel := n.untilDraining()
+	defer cancel()
 	return n.Files.Check(func(yield func(string, int64) error) error {
-		rows := n.DB.Snapshot()
+		rows, err := n.Host.ConsistentView(ctx) // ClusterView could miss a reference while a tell moves it to another set.
+		if err != nil {
+			return err
+		}
 		return errors.Join(n.namedObjects(rows, yield), rows.Close())
 	}, deleteUnnamed, settled)
 }

@@ -134,6 +134,7 @@ type Node struct {
 	// Cluster state.
 	clusterFiles  *cluster.Files
 	fileSync      fileSyncState
+	fileScans     fileScans
 	peerConnected chan struct{} // wakes syncWithPeers
 	settingsHash  string
 	tail          func(leaderTailRequest) (httpapi.TailResult, error)

@@ -1,0 +1,83 @@
+package server
+
+import (
+	"slices"
+
+	"kith/actors/cluster"
+	"kith/actors/entity"
+	feature "kith/actors/feature/files"
+	"kith/internal/service/files"
+)
+
+// All replica sets share one bucket, and any node can hold any user's unfinished upload. Code that looks for
+// unreferenced files must therefore read all shards, and never only Node.DB.
+
+// fileScans holds the scans that every node runs in the background.
+type fileScans struct {
+	uploads   func() ([][]string, error)
+	plaintext func() ([]fileCount, error)
+}
+
+type fileCount struct{ Files, Bytes uint64 }
+
+func (n *Node) registerFileScans() {
+	n.fileScans.uploads = cluster.ScanShards(n.Host, "unfinished_uploads", n.scanUploads)
+	n.fileScans.plaintext = cluster.ScanShards(n.Host, "plaintext_files", n.scanPlaintext)
+}
+
+func (n *Node) unfinishedUploads(keep func(name string)) error {
+	all, err := n.fileScans.uploads()
+	for _, name := range slices.Concat(all...) {
+		keep(name)
+	}
+	return err
+}
+
+func (n *Node) scanUploads(rows entity.Reader) (all []string, err error) {
+	err = feature.UnfinishedUploads(n.Host.Registry, rows, func(t entity.Tenant, names []string) error {
+		for _, name := range names {
+			all = append(all, files.Name(t, name))
+		}
+		return n.checkRunning()
+	})
+	return all, err
+}
+
+// plaintextObjects returns the number and total size of the objects that are not encrypted at rest.
+func (n *Node) plaintextObjects() (objects, bytes uint64, err error) {
+	if !n.Host.Sharded() {
+		return feature.PlaintextObjects(n.Host.Registry, n.DB)
+	}
+	all, err := n.fileScans.plaintext()
+	for _, c := range all {
+		objects, bytes = objects+c.Files, bytes+c.Bytes
+	}
+	return objects, bytes, err
+}
+
+func (n *Node) scanPlaintext(shard entity.Reader) (c fileCount, err error) {
+	err = feature.Objects(n.Host.Registry, shard, func(o feature.Object) error {
+		if o.IsPlaintext() && o.Replace != nil { // Skip the owner's row, because the blob index in another shard has the key.
+			c.Files, c.Bytes = c.Files+1, c.Bytes+o.Bytes
+		}
+		return n.checkRunning()
+	})
+	return c, err
+}
+
+// latestRows reads all shards, and holds no snapshot between reads.
+type latestRows struct{ node *cluster.Node }
+
+// Get implements entity.Reader.
+func (r latestRows) Get(key []byte) ([]byte, bool, error) {
+	rows := r.node.ClusterView()
+	defer rows.Close() //nolint:errcheck // A view that was only read has no error.
+	return rows.Get(key)
+}
+
+// Scan implements entity.Reader.
+func (r latestRows) Scan(lower, upper []byte, reverse bool, yield func(key, val []byte) bool) error {
+	rows := r.node.ClusterView()
+	defer rows.Close() //nolint:errcheck // A view that was only read has no error.
+	return rows.Scan(lower, upper, reverse, yield)
+}
