@@ -297,6 +297,6 @@ func (n *Node) storedFiles() prometheus.Collector {
 		return sum
 	}
 	var total tenancy.Summary[float64]
-	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "kith_files_stored_bytes", Help: "Total size of uploaded files and thumbnails, after deduplication."},
+	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "kith_files_stored_bytes", Help: "Total size of uploaded files and thumbnails, after deduplication. Each replica set reports its own part."},
 		func() float64 { return total.Get(n.Tenants, time.Now(), read) })
 }

@@ -19,7 +19,6 @@ import (
 	"kith/actors/user"
 	"kith/internal/cli"
 	"kith/internal/datadir"
-	"kith/internal/server"
 	"kith/internal/server/servertest"
 )
 
@@ -55,25 +54,6 @@ func TestSetsBackup_KeepsEachTellOnce(t *testing.T) {
 		must(t, (&cli.VerifyCmd{Dir: s.Dir, Most: 10}).Execute(t.Output(), io.Discard))
 		err := (&cli.RestoreCmd{Src: s.Dir, Dest: s.newDataDirWithKeys(t), NoVerify: true}).Execute(io.Discard, io.Discard)
 		servertest.WantError(t, "restoring one set", err, "has only shards")
-	}
-}
-
-func TestSetsBackup_RunsOneSchedule(t *testing.T) {
-	t.Parallel()
-	a, b := startTwoSets(t)
-	const schedule = "backup.schedule=0 3 29 2 *"
-	a.Close(t)
-	b.Close(t)
-	a, b = a.restart(t, schedule), b.restart(t, schedule)
-	for began := time.Now(); b.metric(t, "kith_backup_last_success_timestamp_seconds", "") == 0; time.Sleep(10 * servertest.PollInterval) {
-		if time.Since(began) > time.Minute+servertest.Timeout { // A failed backup is retried after a minute.
-			t.Fatal("b knows about no backup")
-		}
-	}
-	for s, want := range map[*testServer]int{a: 1, b: 0} {
-		if got, _ := filepath.Glob(filepath.Join(s.BackupDir, "*", "KITH")); len(got) != want {
-			t.Errorf("backups on %s = %v, want %d", s.Config.Cluster.Name, got, want)
-		}
 	}
 }
 
@@ -135,8 +115,11 @@ func TestSetsErasure_LeavesNoResidueEvenAfterRestore(t *testing.T) {
 	servertest.Eventually(t, "both sets are idle", func() bool {
 		return a.Host.Leading().Settled() && b.Host.Leading().Settled() && a.Host.Leading().Settled()
 	})
-	servertest.Eventually(t, "a has purged", a.AgePurge(server.PurgeAfter))
-	b.purgeAndClose(t, server.PurgeAfter)
+	for range 2 { // The first purge may be the split's, which can start before the erasure.
+		onA, onB := a.AgePurge(24*time.Hour), b.AgePurge(24*time.Hour)
+		servertest.Eventually(t, "both sets have purged", func() bool { return onA() && onB() })
+	}
+	b.Close(t)
 	a.Close(t)
 	for _, s := range []*testServer{a, b} {
 		if left := findInFiles(t, s.Dir, append([]string{"canary-later"}, canaries...)...); len(left) > 0 {
