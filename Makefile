@@ -99,11 +99,11 @@ sim: ## run the crash simulation with new seeds; FOR=10m, FIRST=seed
 cluster-sim: ## simulate clusters with faults; FOR=10m, FIRST=seed
 	$(GO_TEST) ./actors/cluster/raft ./actors/cluster -run TestSimulated -timeout 0 -for $(or $(FOR),1m) -first $(or $(FIRST),$$(date +%s)000) -v
 
-cluster-faults: build ## inject faults into three real nodes under load; needs root; FAULTS=n, ONLY=kill,pause, SEED=n, GATEWAYS=n, MUTANT=name
+cluster-faults: build ## inject faults into real nodes under load; needs root; FAULTS=n, ONLY=kill,pause, SEED=n, GATEWAYS=n, SETS=n, SPLIT_KILLS=n, MUTANT=name
 	$(if $(MUTANT),go build -tags mutants -o bin/kith-mutants ./cmd/kith)
 	go build -o bin/kith-faults ./loadtest/faults
 	bin/kith-faults -kith bin/kith$(if $(MUTANT),-mutants) -mutant '$(MUTANT)' -gateways $(or $(GATEWAYS),0) \
-		-faults $(or $(FAULTS),1000) -only '$(ONLY)' -seed $(or $(SEED),0)
+		-sets $(or $(SETS),1) -split-kills $(or $(SPLIT_KILLS),0) -faults $(or $(FAULTS),1000) -only '$(ONLY)' -seed $(or $(SEED),0)
 
 soak: ## simulate four months of steady load; PERDAY=n sets the calls per day
 	$(GO_TEST) ./test/features -run 'TestSoak$$' -timeout 0 -perday $(or $(PERDAY),1000) -v

@@ -13,8 +13,6 @@ import (
 )
 
 const (
-	// backgroundPairs is small enough that the history of every conversation is verified.
-	backgroundPairs = ReadConversations
 	// backgroundBurst is the maximum number of messages per burst. Bursts allow a fault to occur between
 	// one sender's in-flight messages.
 	backgroundBurst = 3
@@ -45,7 +43,7 @@ type Background struct {
 // StartBackground connects the users and starts sending. The returned context is canceled if the load
 // fails. The caller must call End.
 func StartBackground(ctx context.Context, s *Server, p Plan) (*Background, context.Context, error) {
-	p.Users, p.timeout, p.readAll = 2*backgroundPairs, hastyTimeout, true
+	p.timeout, p.readAll = hastyTimeout, true
 	l, err := newDirect(s, p)
 	if err != nil {
 		return nil, nil, err

@@ -28,10 +28,10 @@ func (s *Server) RunExternal(ctx context.Context, load func() (*Report, error)) 
 	switch named, unknown := len(s.nodes()), s.Cluster(ctx, httpapi.ClusterRequest{}, &status); {
 	case unknown != nil && named == 1:
 		r.Settings = append(r.Settings, result.Setting{Name: "nodes", Value: "unknown"})
-	case len(status.Nodes) > named:
-		r.Parameters.Nodes = len(status.Nodes)
+	case len(status.AllNodes()) > named:
+		r.Parameters.Nodes = len(status.AllNodes())
 		r.Warnings = append(r.Warnings, fmt.Sprintf("CPU, memory and fsyncs cover only %d of the cluster's %d nodes. "+
-			"For the direct and group workloads, list all nodes in --addr and --internal.", named, len(status.Nodes)))
+			"For the direct and group workloads, list all nodes in --addr and --internal.", named, r.Parameters.Nodes))
 	}
 	return r, err
 }

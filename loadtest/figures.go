@@ -51,6 +51,14 @@ func (r *Report) usageFigures(all *result.Figures) {
 	all.Row(cpu, result.Cost("busiest_cpu_per_message", "busiest process", result.Known(r.BusiestCPUPerMessage), result.Microseconds))
 	all.Row(cpu, result.Cost("cpu_per_delivery", "per delivery", result.Known(r.CPUPerDelivery), result.Microseconds),
 		result.Cost("cpu_per_login", "per login", result.Known(r.CPUPerLogin), result.Microseconds).AsHeadline("server CPU per login"))
+	if n := r.BusiestNode; n != nil {
+		const node = "busiest node"
+		all.Row(node, result.Cost("node_cpu_per_message", "CPU per message", n.CPU, result.Microseconds),
+			result.Cost("node_stored_per_message", "stored", n.Stored, result.Bytes))
+		if n.Written > 0 {
+			all.Row(node, result.Cost("node_written_per_message", "written", n.Written, result.Bytes))
+		}
+	}
 	all.Row("fsyncs", result.Fact("fsyncs", "", result.Known(r.Fsyncs), result.Things))
 	all.Row(memory, result.Cost("memory", "", result.Known(r.RSS), result.Bytes).AsHeadline(memory),
 		result.Cost("memory_per_connection", "per connection", result.Known(r.BytesPerConnection), result.Bytes).AsHeadline("memory per connection"))

@@ -24,6 +24,9 @@ const (
 // readBack verifies the history of a sample of conversations on every reachable node and gateway.
 func (l *load) readBack(ctx context.Context) error {
 	step := max(1, len(l.all)/ReadConversations)
+	if l.plan.readAll {
+		step = 1
+	}
 	shown := l.plan.Progress.Stage("verifying history", len(l.all)/step)
 	nodes := append(l.server.reachable(ctx), l.server.Backends...)
 	for i := 0; i < len(l.all); i += step {

@@ -244,7 +244,7 @@ func Dial(ctx context.Context, s *Server, user string) (*client.Client, error) {
 type snapshot struct {
 	at     time.Time
 	usage  Usage
-	cpu    []time.Duration // per process, in the order of Server.processes
+	each   []Usage // per process, in the order of Server.processes
 	counts oracle.Counts
 	times  *simclient.Times // since the previous snapshot
 
@@ -252,7 +252,7 @@ type snapshot struct {
 }
 
 func (l *load) snapshot(ctx context.Context) (m snapshot, err error) {
-	if m.usage, m.cpu, err = l.server.usageOfAll(ctx); err != nil {
+	if m.usage, m.each, err = l.server.usageOfAll(ctx); err != nil {
 		return m, err
 	}
 	err = l.pool.do(ctx, func() { m.at, m.counts, m.times = time.Now(), l.counts(), l.rules.Times.Take() })

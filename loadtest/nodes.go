@@ -24,6 +24,8 @@ const (
 	MaxGateways = 64
 	// growTimeout limits the wait for all nodes to become ready.
 	growTimeout = 3 * time.Minute
+	// changeTimeout is the additional time allowed for a cluster command, such as a split.
+	changeTimeout = 30 * time.Second
 )
 
 // anyPort is a loopback address with a port that the kernel chooses.
@@ -53,9 +55,9 @@ func (s *Server) reachable(ctx context.Context) []*Server {
 	return all
 }
 
-// usageOfAll returns the total usage of all processes, and the CPU time of each. In a cluster, it returns
+// usageOfAll returns the total usage of all processes, and that of each. In a cluster, it returns
 // zero if any process's usage is unavailable.
-func (s *Server) usageOfAll(ctx context.Context) (sum Usage, cpu []time.Duration, err error) {
+func (s *Server) usageOfAll(ctx context.Context) (sum Usage, each []Usage, err error) {
 	for _, n := range s.processes() {
 		u, err := n.Usage(ctx)
 		if err != nil && s.Others == nil {
@@ -64,10 +66,10 @@ func (s *Server) usageOfAll(ctx context.Context) (sum Usage, cpu []time.Duration
 		if err != nil || u.RSS == 0 {
 			return Usage{}, nil, nil
 		}
-		sum = Usage{sum.CPU + u.CPU, sum.System + u.System, sum.RSS + u.RSS, sum.Fsyncs + u.Fsyncs}
-		cpu = append(cpu, u.CPU)
+		sum = Usage{CPU: sum.CPU + u.CPU, System: sum.System + u.System, RSS: sum.RSS + u.RSS, Fsyncs: sum.Fsyncs + u.Fsyncs}
+		each = append(each, u)
 	}
-	return sum, cpu, nil
+	return sum, each, nil
 }
 
 // profileAll profiles all nodes concurrently, and writes the profiles to file, file.2, file.3 and so on.
@@ -89,39 +91,64 @@ func (s *Server) profileAll(ctx context.Context, file string, d time.Duration) e
 // Cluster calls the admin API behind `kith cluster` and decodes the response into answer.
 func (s *Server) Cluster(ctx context.Context, what httpapi.ClusterRequest, answer any) error {
 	text, _ := json.Marshal(what) // Encoding this struct cannot fail.
-	text, err := s.request(ctx, http.MethodPost, "/admin/cluster/do", bytes.NewReader(text), 0)
+	text, err := s.request(ctx, http.MethodPost, "/admin/cluster/do", bytes.NewReader(text), changeTimeout)
 	if err != nil {
 		return err
 	}
 	return json.Unmarshal(text, answer)
 }
 
-// IsClusterHealthy reports whether the cluster has a leader, the given number of ready nodes, and the full
-// fault tolerance for its size.
-func IsClusterHealthy(s cluster.Status, nodes int) bool {
-	return s.Leader != "" && len(s.Nodes) == nodes && s.Spare >= (min(nodes, MaxNodes)-1)/2 &&
-		!slices.ContainsFunc(s.Nodes, func(n cluster.NodeStatus) bool { return !n.Ready })
+// IsClusterHealthy reports whether the cluster has the given number of nodes, all of which have caught up, and
+// whether each replica set has a leader, no unfinished split, and the full fault tolerance for its size.
+func IsClusterHealthy(s cluster.Status, nodes, voters int) bool {
+	for _, set := range s.Sets {
+		if set.Leader == "" || set.Splitting || set.Spare < (min(len(set.Nodes), voters)-1)/2 ||
+			slices.ContainsFunc(set.Nodes, func(n cluster.NodeStatus) bool { return !n.Ready || !n.HasFiles }) {
+			return false
+		}
+		nodes -= len(set.Nodes)
+	}
+	return nodes == 0
 }
 
 // Grow turns the server into the leader of a cluster of the given size. It calls spawn with the join
 // settings of each new node, and waits until the cluster is healthy.
 func (c *Child) Grow(ctx context.Context, nodes int, spawn func(settings ...string) (*Child, error)) error {
+	c.voters = min(nodes, MaxNodes)
+	_, err := c.addNodes(ctx, &c.Server, nodes-1, spawn)
+	return err
+}
+
+// addNodes adds nodes to member's replica set, waits until the cluster is healthy, and returns their names.
+func (c *Child) addNodes(ctx context.Context, member *Server, count int, spawn func(...string) (*Child, error)) (names []string, err error) {
+	for range count {
+		var i httpapi.Invitation
+		if err := member.Cluster(ctx, httpapi.ClusterRequest{Do: httpapi.ClusterInvite, Listen: anyPort}, &i); err != nil {
+			return nil, fmt.Errorf("invite a node: %w", err)
+		}
+		name := fmt.Sprint("load-", len(c.nodes())+1)
+		other, err := spawn("cluster.name="+name, "cluster.listen="+anyPort, "cluster.join="+i.Join)
+		if err != nil {
+			return nil, err
+		}
+		c.grown, c.Others, names = append(c.grown, other), append(c.Others, &other.Server), append(names, name)
+	}
+	return names, c.awaitHealthy(ctx)
+}
+
+// awaitHealthy waits until every node reports a healthy cluster.
+func (c *Child) awaitHealthy(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, growTimeout)
 	defer cancel()
-	for n := 2; n <= nodes; n++ {
-		var i httpapi.Invitation
-		if err := c.Cluster(ctx, httpapi.ClusterRequest{Do: httpapi.ClusterInvite, Listen: anyPort}, &i); err != nil {
-			return fmt.Errorf("invite a node: %w", err)
+	for waiting := c.nodes(); len(waiting) > 0; {
+		var s cluster.Status
+		if err := waiting[0].Cluster(ctx, httpapi.ClusterRequest{}, &s); err != nil {
+			return fmt.Errorf("wait for %d nodes to be ready: %w", len(c.nodes()), err)
 		}
-		other, err := spawn(fmt.Sprint("cluster.name=load-", n), "cluster.listen="+anyPort, "cluster.join="+i.Join)
-		if err != nil {
-			return err
-		}
-		c.grown, c.Others = append(c.grown, other), append(c.Others, &other.Server)
-	}
-	for s := (cluster.Status{}); !IsClusterHealthy(s, nodes); time.Sleep(ShowEvery) {
-		if err := c.Cluster(ctx, httpapi.ClusterRequest{}, &s); err != nil {
-			return fmt.Errorf("wait for %d nodes to be ready: %w", nodes, err)
+		if IsClusterHealthy(s, len(c.nodes()), c.voters) {
+			waiting = waiting[1:]
+		} else {
+			time.Sleep(ShowEvery)
 		}
 	}
 	return nil

@@ -70,6 +70,7 @@ type Plan struct {
 type Parameters struct {
 	Load        string  `json:"load"`
 	Nodes       int     `json:"nodes,omitempty"`
+	Sets        int     `json:"sets,omitempty"` // if set, Nodes is the size of each
 	Gateways    int     `json:"gateways,omitempty"`
 	Users       int     `json:"users,omitempty"`
 	Members     int     `json:"members,omitempty"`

@@ -40,7 +40,8 @@ type Report struct {
 
 	Schedule *ScheduleReport `json:"schedule,omitempty"` // open loop only
 
-	Moves *FailoverCounts `json:"moves,omitempty"` // cluster only
+	BusiestNode *NodeCost       `json:"busiest_node,omitempty"` // cluster only
+	Moves       *FailoverCounts `json:"moves,omitempty"`        // cluster only
 
 	Details Details `json:"details,omitempty"` // workload-specific results
 
@@ -57,6 +58,13 @@ type Report struct {
 	deliveries       float64        // per second
 	unknown          uint64
 	faults           []string
+}
+
+// NodeCost is the usage of one node per message of the whole cluster. Each field is the maximum over all nodes.
+type NodeCost struct {
+	CPU     float64 `json:"cpu_us_per_message"`
+	Written float64 `json:"written_bytes_per_message,omitempty"` // see Usage.Written
+	Stored  float64 `json:"stored_bytes_per_message"`            // see Usage.Stored
 }
 
 // Details holds workload-specific results.
@@ -127,18 +135,28 @@ func newReport(p Plan, before, after snapshot) *Report {
 	perMessage, perDelivery := Micros(used)/messages, Micros(used)/deliveries
 	r.CPUPerMessage, r.CPUPerDelivery = &perMessage, &perDelivery
 	r.kernelPerMessage = Micros(after.usage.System-before.usage.System) / messages
-	if len(after.cpu) > 1 {
-		var busiest time.Duration
-		for i := range after.cpu {
-			busiest = max(busiest, after.cpu[i]-before.cpu[i])
-		}
-		r.BusiestCPUPerMessage = new(Micros(busiest) / messages)
+	if len(after.each) > 1 {
+		r.addBusiest(before.each, after.each, messages)
 	}
 	if after.usage.Fsyncs > 0 {
 		fsyncs := after.usage.Fsyncs - before.usage.Fsyncs
 		r.Fsyncs = &fsyncs
 	}
 	return r
+}
+
+// addBusiest adds the highest usage of any one process and of any one node.
+func (r *Report) addBusiest(before, after []Usage, messages float64) {
+	process, node := 0.0, &NodeCost{}
+	for i, u := range after {
+		cpu := Micros(u.CPU-before[i].CPU) / messages
+		if process = max(process, cpu); u.Stored > before[i].Stored { // Only nodes store rows.
+			node.CPU = max(node.CPU, cpu)
+			node.Written = max(node.Written, float64(u.Written-before[i].Written)/messages)
+			node.Stored = max(node.Stored, float64(u.Stored-before[i].Stored)/messages)
+		}
+	}
+	r.BusiestCPUPerMessage, r.BusiestNode = &process, node
 }
 
 // Micros converts d to microseconds.
@@ -171,7 +189,7 @@ func (r *Report) Count(c oracle.Counts) {
 // restarted and reset its counters, so the CPU and fsync metrics are discarded.
 func (r *Report) addFailovers(nodes int, m FailoverCounts) {
 	if r.Parameters.Nodes, r.Moves = nodes, &m; m.Ended > 0 {
-		r.CPUPerMessage, r.BusiestCPUPerMessage, r.CPUPerDelivery, r.Fsyncs = nil, nil, nil, nil
+		r.CPUPerMessage, r.BusiestCPUPerMessage, r.CPUPerDelivery, r.Fsyncs, r.BusiestNode = nil, nil, nil, nil, nil
 		r.Warnings = append(r.Warnings, "A node crashed or dropped connections. Its users failed over to other nodes, and CPU per message is unavailable.")
 	}
 }

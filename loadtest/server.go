@@ -61,6 +61,12 @@ type Usage struct {
 	System time.Duration // kernel share of CPU; 0 if unknown
 	RSS    uint64        // current memory in bytes
 	Fsyncs uint64        // write-ahead log fsyncs
+
+	// Written is the number of bytes written to disk, including the Raft log and compactions. It is 0 if unknown.
+	Written uint64
+	// Stored is the size in bytes of the rows written to the store, before compression. It is 0 for a gateway.
+	// The store's size on disk depends too much on the time of the last flush to measure a short run.
+	Stored uint64
 }
 
 // Usage returns the server's resource usage. CPU and memory come from /proc if the PID is known, and from
@@ -75,11 +81,11 @@ func (s *Server) Usage(ctx context.Context) (u Usage, err error) {
 		}
 	}
 	if s.PID != 0 {
-		fsyncs := u.Fsyncs
+		scraped := u
 		if u, err = process(s.PID); err != nil {
 			return u, fmt.Errorf("read the server's usage from the kernel: %w", err)
 		}
-		u.Fsyncs = fsyncs
+		u.Fsyncs, u.Stored, u.Written = scraped.Fsyncs, scraped.Stored, bytesWritten(s.PID)
 	}
 	return u, nil
 }
@@ -147,6 +153,7 @@ const (
 	metricHeap   = "go_memstats_heap_alloc_bytes"
 	metricStacks = "go_memstats_stack_inuse_bytes"
 	metricFsyncs = "kith_storage_wal_fsync_seconds_count"
+	metricStored = "kith_storage_wal_written_bytes_total"
 )
 
 // briefMetrics returns only the process, socket, host and store metrics, at a tenth of the CPU cost of a
@@ -155,10 +162,10 @@ const briefMetrics = "/metrics?brief"
 
 // scrape reads the usage of a server from its metrics.
 func (s *Server) scrape(ctx context.Context) (u Usage, err error) {
-	values, err := s.metrics(ctx, 0, metricCPU, metricRSS, metricFsyncs)
+	values, err := s.metrics(ctx, 0, metricCPU, metricRSS, metricFsyncs, metricStored)
 	return Usage{
 		CPU: time.Duration(values[metricCPU] * float64(time.Second)),
-		RSS: uint64(values[metricRSS]), Fsyncs: uint64(values[metricFsyncs]),
+		RSS: uint64(values[metricRSS]), Fsyncs: uint64(values[metricFsyncs]), Stored: uint64(values[metricStored]),
 	}, err
 }
 
@@ -239,6 +246,15 @@ func process(pid int) (u Usage, err error) {
 		CPU: time.Duration(n[utime]+n[stime]) * clockTick, System: time.Duration(n[stime]) * clockTick,
 		RSS: uint64(n[rss]) * uint64(os.Getpagesize()),
 	}, nil
+}
+
+// bytesWritten returns the number of bytes that a process has written to disk, or 0 if the kernel does not
+// count them.
+func bytesWritten(pid int) (n uint64) {
+	text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/io", pid)) // On error, the result is 0.
+	_, value, _ := strings.Cut(string(text), "\nwrite_bytes:")
+	_, _ = fmt.Sscan(value, &n) // On error, the result is 0.
+	return n
 }
 
 // version returns the version that the server reports.

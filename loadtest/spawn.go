@@ -40,6 +40,7 @@ type Child struct {
 	dir      string // contains its store; Stop deletes it
 	settings []string
 	grown    []*Child // the other nodes of its cluster, and its gateways
+	voters   int      // of each replica set; 0 before Grow
 }
 
 // options holds the arguments of Spawn that each start of the process needs.

@@ -86,12 +86,14 @@ type loadFlags struct {
 	together   bool // the load is split across several processes
 	oneAddress bool // all gateways, or else all nodes, share one client address
 	nodes      int  // number of nodes to spawn; zero if the test does not support clusters
+	sets       int  // number of replica sets to spawn, each with that many nodes; zero for one set
 	gateways   int  // number of gateways to spawn
 }
 
 // nodeFlags are shared by the load tests that support clusters.
 type nodeFlags struct {
 	Nodes int `default:"1" help:"Number of cluster nodes to start with --spawn. Users are distributed across them."`
+	Sets  int `placeholder:"N" help:"Number of replica sets to start with --spawn: 1 (the default), 2, 4 or 8. Each has --nodes nodes."`
 	gatewayFlag
 }
 
@@ -108,10 +110,16 @@ func (f gatewayFlag) allowGateways(c *loadFlags) error {
 	return nil
 }
 
-// allow validates --nodes and --gateways, and enables cluster support in c.
+// allow validates --nodes, --sets and --gateways, and enables cluster support in c.
 func (f nodeFlags) allow(c *loadFlags) error {
 	if f.Nodes < 1 || f.Nodes > loadtest.MaxNodes || f.Nodes > 1 && !c.Spawn {
 		return usage(fmt.Sprintf("--nodes must be from 1 to %d and requires --spawn; use --addr for running nodes", loadtest.MaxNodes))
+	}
+	if f.Sets != 0 && f.Sets != 1 {
+		if !loadtest.IsValidSetCount(f.Sets) || !c.Spawn || f.Nodes%2 == 0 {
+			return usage("--sets must be 1, 2, 4 or 8, and requires --spawn and an odd number of --nodes")
+		}
+		c.sets = f.Sets
 	}
 	c.nodes = f.Nodes
 	return f.allowGateways(c)
@@ -170,6 +178,7 @@ func (LoadDirectCmd) Help() string {
   kith load direct --spawn --encrypted
   kith load direct --spawn --nodes 3
   kith load direct --spawn --nodes 3 --gateways 2
+  kith load direct --spawn --nodes 3 --sets 4 --gateways 1
   kith load direct --addr 10.0.0.1:8000,10.0.0.2:8000,10.0.0.3:8000
 
 If a cluster node fails, its users reconnect to another node, recover missed events and retry unacknowledged
@@ -521,12 +530,17 @@ func (c *loadFlags) measure(plan loadtest.Plan, connections int, run loadRun, se
 		if c.nodes >= loadtest.MaxNodes {
 			settings = append(settings, fmt.Sprint("cluster.voters=", loadtest.MaxNodes))
 		}
+		bucket, removeKey, err := c.bucket()
+		if err != nil {
+			return nil, err
+		}
+		defer removeKey()
 		limit, nodeLimit := perNode+spareConnections, perNode+spareConnections
 		if c.gateways > 0 {
 			nodeLimit = spareConnections
 		}
 		spawn := func(more ...string) (*loadtest.Child, error) {
-			return loadtest.Spawn(ctx, program, c.Dir, nodeLimit, c.Raw, c.TLS, slices.Concat(settings, more)...)
+			return loadtest.Spawn(ctx, program, c.Dir, nodeLimit, c.Raw, c.TLS, slices.Concat(settings, bucket, more)...)
 		}
 		child, err := spawn()
 		if err != nil {
@@ -541,19 +555,34 @@ func (c *loadFlags) measure(plan loadtest.Plan, connections int, run loadRun, se
 			return nil, exit.With(exit.Server, err)
 		}
 		p.Watch(ctx, server)
-		if report, err = run(ctx, server, p); report != nil && (c.nodes > 1 || c.gateways > 0) {
-			report.Parameters.Nodes, report.Parameters.Gateways = c.nodes, c.gateways
+		if report, err = run(ctx, server, p); report != nil && (c.nodes > 1 || c.sets > 1 || c.gateways > 0) {
+			report.Parameters.Nodes, report.Parameters.Sets, report.Parameters.Gateways = c.nodes, c.sets, c.gateways
 		}
 		return report, server.Diagnose(ctx, err)
 	})
 }
 
-// grow adds the remaining nodes and the gateways to child, and returns the server that users connect to.
+// bucket returns the S3 settings that a split requires, if any, and a function that deletes their key file.
+func (c *loadFlags) bucket() (settings []string, removeKey func(), err error) {
+	if c.sets == 0 {
+		return nil, func() {}, nil
+	}
+	dir, err := os.MkdirTemp("", "kith-load-")
+	if err == nil {
+		settings, err = loadtest.UnusedBucket(dir)
+	}
+	return settings, func() { _ = os.RemoveAll(dir) }, err // The key is not a secret.
+}
+
+// grow adds the remaining nodes, sets and gateways to child, and returns the server that users connect to.
 func (c *loadFlags) grow(ctx context.Context, child *loadtest.Child, perGateway int, spawn func(...string) (*loadtest.Child, error)) (*loadtest.Server, error) {
 	if c.nodes > 1 {
 		if err := child.Grow(ctx, c.nodes, spawn); err != nil {
 			return nil, err
 		}
+	}
+	if err := child.Split(ctx, c.sets, spawn); err != nil {
+		return nil, err
 	}
 	if c.gateways == 0 {
 		return &child.Server, nil

@@ -45,8 +45,8 @@ var faults = []fault{
 	{"emptied", 1, (*injection).replaceWithEmpty},
 }
 
-// singleKills lists the faults that kill one node. They must not disconnect a gateway's users.
-var singleKills = []string{"kill", "kill-twice", "kill-long", "power", "emptied"}
+// seamless lists the events that must not disconnect a gateway's users: a split, and the loss of one node per set.
+var seamless = []string{"split", "kill-leaders", "kill", "kill-twice", "kill-long", "power", "emptied"}
 
 const (
 	// brief is the maximum duration of a follower fault. election is the maximum duration of a fault that
@@ -79,15 +79,18 @@ type injection struct {
 
 // measure waits until all messages have arrived, and records how the named fault affected the users.
 func (i *injection) measure(name string) {
-	if i.gap = i.awaitService(); i.err == nil {
+	if i.err == nil {
+		i.gap, i.err = i.load.LongestStall()
+	}
+	if i.err == nil {
 		i.must(i.load.Drain())
 	}
 	if i.err == nil {
 		i.slowest, i.dropped, i.err = i.load.Impact()
 	}
 	i.note("longest gap %v, slowest ack %v, %d disconnects", i.gap, i.slowest, i.dropped)
-	if i.dropped > 0 && i.gateways != nil && slices.Contains(singleKills, name) {
-		i.must(fmt.Errorf("the loss of %s disconnected %d users from their gateways", i.victim.name, i.dropped))
+	if i.dropped > 0 && i.gateways != nil && slices.Contains(seamless, name) {
+		i.must(fmt.Errorf("%d users were disconnected from their gateways", i.dropped))
 	}
 }
 
@@ -113,10 +116,17 @@ func (i *injection) awaitFailover() {
 	}
 }
 
-// awaitService waits until a new message is acknowledged, and returns the longest gap between acks.
+// awaitService waits until a new message is acknowledged, and returns the longest gap between acks. With
+// several sets, the others keep acknowledging, so after a leader's fault it waits for all messages instead, and
+// returns the slowest ack.
 func (i *injection) awaitService() (silence time.Duration) {
 	if i.err == nil {
 		silence, i.err = i.load.LongestStall()
+	}
+	if i.err == nil && i.leads && len(i.leaders) > 1 {
+		if i.err = i.load.Drain(); i.err == nil {
+			silence, _, i.err = i.load.Impact()
+		}
 	}
 	return silence
 }
@@ -169,12 +179,12 @@ func (i *injection) pause() {
 	i.victim.signal(syscall.SIGCONT)
 }
 
-// isolate partitions a node from the other nodes and, half of the time, from the gateways too.
+// isolate partitions a node from its set and, half of the time, from the gateways and the other sets too.
 func (i *injection) isolate() {
 	peers := i.rest()
 	if i.gateways != nil && i.random.IntN(2) == 0 {
-		i.note("%s is also cut from the gateways", i.victim.name)
-		peers = append(peers, i.gateways...)
+		i.note("%s is also cut from all other processes", i.victim.name)
+		peers = slices.DeleteFunc(i.processes(), func(n *node) bool { return n == i.victim })
 	}
 	defer i.partition(routesBetween(i.victim, peers...))()
 	i.awaitFailover()
@@ -194,8 +204,8 @@ func (i *injection) cutAll() {
 	i.upTo(election)
 }
 
-// powerLossAll drops unsynced writes on all nodes. Two nodes must then restore service without data loss
-// before the third restarts.
+// powerLossAll drops unsynced writes on all nodes. The others must then restore service without data loss
+// before the victim restarts.
 func (i *injection) powerLossAll() {
 	i.leads = true
 	for _, n := range i.nodes {
@@ -204,8 +214,10 @@ func (i *injection) powerLossAll() {
 	for _, n := range i.nodes {
 		n.kill()
 	}
-	for _, n := range i.rest() {
-		n.reboot()
+	for _, n := range i.nodes {
+		if n != i.victim {
+			n.reboot()
+		}
 	}
 	i.awaitService()
 	i.victim.reboot()

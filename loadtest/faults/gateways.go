@@ -74,11 +74,11 @@ func (tb *testbed) feedOf(gateway, observer *node) *node {
 }
 
 // addGateways starts the gateways, and returns the first one with the rest in Others.
-func (tb *testbed) addGateways(dir string, count int) *loadtest.Server {
+func (tb *testbed) addGateways(count int) *loadtest.Server {
 	var invitation httpapi.Invitation
 	tb.must(tb.nodes[0].Cluster(tb.ctx, httpapi.ClusterRequest{Do: httpapi.ClusterInviteGateway}, &invitation))
 	for i := range count {
-		g := tb.newProcess(dir, fmt.Sprint("g", i+1), nodeCount+i+1)
+		g := tb.newProcess(fmt.Sprint("g", i+1))
 		g.gateway, g.invitation = true, invitation.Join
 		g.start()
 		tb.gateways = append(tb.gateways, g)
@@ -86,9 +86,6 @@ func (tb *testbed) addGateways(dir string, count int) *loadtest.Server {
 	first := &tb.gateways[0].Server
 	for _, g := range tb.gateways[1:] {
 		first.Others = append(first.Others, &g.Server)
-	}
-	for _, n := range tb.nodes {
-		first.Backends = append(first.Backends, &n.Server)
 	}
 	return first
 }

@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"kith/actors/cluster"
+	"kith/actors/entity"
 	"kith/gateway/httpapi"
 	"kith/loadtest"
 )
@@ -45,6 +46,7 @@ type node struct {
 	disk           string // where the image is mounted
 	invitation     string
 	gateway        bool
+	shards         entity.ShardRange // the shards that the node must own
 
 	process *exec.Cmd // nil while stopped
 	done    chan struct{}
@@ -52,19 +54,22 @@ type node struct {
 	thaw    func() // unfreezes the disk; no-op if it is not frozen
 }
 
-func (tb *testbed) newNode(dir string, number int) *node {
-	n := tb.newProcess(dir, fmt.Sprint("n", number), number)
-	n.disk = filepath.Join(dir, n.name)
+func (tb *testbed) newNode(shards entity.ShardRange) *node {
+	n := tb.newProcess(fmt.Sprint("n", len(tb.nodes)+1))
+	n.shards, n.disk = shards, filepath.Join(tb.dir, n.name)
+	tb.nodes = append(tb.nodes, n)
 	n.image, n.DataDir = n.disk+".img", filepath.Join(n.disk, "data")
 	tb.run("mkfs.ext4", "-q", "-m", "0", n.image, diskSize)
 	n.mount()
 	return n
 }
 
-// newProcess creates the network namespace of a node or gateway, on the subnet with the given number.
-func (tb *testbed) newProcess(dir, name string, number int) *node {
-	n := &node{testbed: tb, name: name, ip: fmt.Sprintf("10.0.%d.2", number), network: filepath.Join(dir, name+".net"), thaw: func() {}}
+// newProcess creates the network namespace of a node or gateway, on the next subnet.
+func (tb *testbed) newProcess(name string) *node {
+	number := len(tb.processes()) + 1
+	n := &node{testbed: tb, name: name, ip: fmt.Sprintf("10.0.%d.2", number), network: filepath.Join(tb.dir, name+".net"), thaw: func() {}}
 	n.Address, n.Internal = n.ip+":"+publicPort, "http://"+n.ip+":"+internalPort
+	n.Token = tb.token
 	n.URL, n.HTTP = "ws://"+n.Address+"/connection/websocket", "http://"+n.Address
 	router := fmt.Sprintf("10.0.%d.1", number)
 	tb.must(os.WriteFile(n.network, nil, 0o600))
@@ -89,7 +94,7 @@ func (n *node) start() {
 		own = append(own, "cluster.listen="+n.ip+":"+clusterPort, "cluster.join="+n.invitation)
 	}
 	args := slices.Concat([]string{"--net=" + n.network, *program}, command, []string{"--json", "--listen-ws", n.Address, "--listen-internal", n.ip + ":" + internalPort})
-	for _, setting := range append(own, settings...) {
+	for _, setting := range slices.Concat(own, settings, n.testbed.bucket) {
 		args = append(args, "--set", setting)
 	}
 	cmd, done := exec.Command("nsenter", args...), make(chan struct{})

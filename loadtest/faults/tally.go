@@ -20,7 +20,7 @@ const rowFormat = "%-18s %6v %10v %10v %8v %8v %12v %12v %12v\n"
 func (t *tally) print(copies int) {
 	fmt.Printf(rowFormat, "fault", "count", "at leader", "failovers", "median", "worst", "longest gap", "slowest ack", "disconnects")
 	var all []*injection
-	for _, f := range slices.Concat(faults, gatewayFaults) {
+	for _, f := range slices.Concat([]fault{{name: "split"}, {name: "split-kill"}}, faults, gatewayFaults, setFaults) {
 		if injections := t.of[f.name]; injections != nil {
 			printRow(f.name, injections)
 			all = append(all, injections...)
@@ -28,6 +28,9 @@ func (t *tally) print(copies int) {
 	}
 	printRow("all", all)
 	fmt.Println("Failover time is the longest gap between acks until a new leader serves. The last three columns include recovery.")
+	if *setCount > 1 {
+		fmt.Println("With several sets, failover time is the slowest ack instead, because the other sets keep acknowledging.")
+	}
 	fmt.Printf("Ran for %v; nodes fetched %d copies of the store.\n", time.Since(t.began).Round(time.Second), copies)
 	fmt.Printf("Porcupine checked %d sends (%d with an unknown outcome) and %d reads, and accepted %d histories.\n", t.sends, t.unknown, t.reads, t.histories)
 }

@@ -15,12 +15,13 @@ import (
 	"time"
 
 	"kith/actors/cluster"
+	"kith/actors/entity"
 	"kith/gateway/httpapi"
 	"kith/loadtest"
 )
 
 const (
-	nodeCount = 3
+	nodeCount = 3 // per replica set
 	logName   = "log"
 	// waitTimeout limits each wait for the cluster. It is ample even on an overloaded machine.
 	waitTimeout = 40 * time.Second
@@ -34,6 +35,11 @@ type testbed struct {
 	ctx      context.Context
 	random   *rand.Rand
 	log      *os.File // combined node and fault log
+	dir      string   // contains the disks and namespaces
+	bucket   []string // S3 settings; nil with one set
+	token    func(user string) (string, error)
+	syncer   *syncer // nil with one set
+	leaders  []*node // of each set, as of the last awaitHealthy
 	nodes    []*node
 	gateways []*node
 	load     *loadtest.Background
@@ -45,35 +51,54 @@ func (tb *testbed) open(dir string) (server *loadtest.Server, err error) {
 	if tb.log, err = os.OpenFile(filepath.Join(dir, logName), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600); err != nil {
 		return nil, err
 	}
-	dir = filepath.Join(dir, "nodes")
-	tb.run("mount", "--mkdir", "-t", "tmpfs", "nodes", dir)
+	tb.dir = filepath.Join(dir, "nodes")
+	tb.run("mount", "--mkdir", "-t", "tmpfs", "nodes", tb.dir)
 	tb.must(os.WriteFile("/proc/sys/net/ipv4/ip_forward", []byte("1"), 0))
-	for i := range nodeCount {
-		tb.nodes = append(tb.nodes, tb.newNode(dir, i+1))
+	if *setCount > 1 {
+		tb.bucket, err = loadtest.UnusedBucket(tb.dir)
+		tb.must(err)
 	}
-	first := tb.nodes[0]
+	first := tb.newNode(entity.AllShards)
 	first.start()
 	tb.await("the first node to start", func() bool { return first.status().Node != "" })
-	for _, n := range tb.nodes[1:] {
-		n.join(first)
-		first.Others = append(first.Others, &n.Server)
-	}
+	tb.token, err = loadtest.Tokens(first.DataDir)
+	tb.must(err)
+	first.Token, first.Others = tb.token, serversOf(tb.addNodes(first, nodeCount-1))
 	tb.awaitHealthy()
 	if server = &first.Server; *gatewayCount > 0 {
-		server = tb.addGateways(dir, *gatewayCount)
+		server = tb.addGateways(*gatewayCount)
 		tb.awaitHealthy()
 	}
-	token, err := loadtest.Tokens(first.DataDir)
-	for _, n := range tb.processes() {
-		n.Token = token
+	return server, tb.err
+}
+
+// addNodes starts new nodes in member's replica set.
+func (tb *testbed) addNodes(member *node, count int) (added []*node) {
+	for range count {
+		n := tb.newNode(member.shards)
+		n.join(member)
+		added = append(added, n)
 	}
-	return server, cmp.Or(tb.err, err)
+	return added
+}
+
+func serversOf(nodes []*node) (servers []*loadtest.Server) {
+	for _, n := range nodes {
+		servers = append(servers, &n.Server)
+	}
+	return servers
 }
 
 // processes returns the nodes, followed by the gateways.
 func (tb *testbed) processes() []*node { return slices.Concat(tb.nodes, tb.gateways) }
 
 func (tb *testbed) close() {
+	if tb.err != nil {
+		tb.ctx = context.WithoutCancel(tb.ctx) // A failed load cancels it.
+		for _, n := range tb.nodes {
+			tb.note("%s status: %+v", n.name, n.status())
+		}
+	}
 	for _, n := range tb.processes() {
 		n.thaw()
 		n.kill()
@@ -82,10 +107,10 @@ func (tb *testbed) close() {
 
 // inject runs one fault and waits for the cluster to recover fully.
 func (tb *testbed) inject(number int, f fault, t *tally) error {
-	leader := tb.awaitHealthy()
-	if tb.err != nil {
+	if tb.awaitHealthy(); tb.err != nil {
 		return tb.err
 	}
+	leader := tb.leaders[tb.random.IntN(len(tb.leaders))]
 	b := &injection{testbed: tb, leader: leader, victim: leader, leads: tb.random.IntN(2) == 0}
 	if !b.leads {
 		b.victim = tb.others(leader)[tb.random.IntN(nodeCount-1)]
@@ -98,30 +123,30 @@ func (tb *testbed) inject(number int, f fault, t *tally) error {
 		b.measure(f.name)
 	}
 	if tb.err != nil {
-		for _, n := range tb.nodes {
-			tb.note("%s status: %+v", n.name, n.status())
-		}
 		return tb.err
 	}
 	t.of[f.name] = append(t.of[f.name], b)
 	return nil
 }
 
-// awaitHealthy waits until all nodes report a healthy cluster and agree on the leader, which it returns.
-func (tb *testbed) awaitHealthy() (leader *node) {
-	tb.await("all nodes and gateways to be ready", func() bool {
-		leader = nil
-		for _, n := range tb.nodes {
+// awaitHealthy waits until all nodes report a healthy cluster, and agree on each set's shards and leader.
+func (tb *testbed) awaitHealthy() {
+	tb.await("all nodes and gateways to be ready, with one owner for each shard", func() bool {
+		for i, n := range tb.nodes {
 			status := n.status()
-			if !loadtest.IsClusterHealthy(status, nodeCount) || !tb.hasAllGateways(status) || leader != nil && leader.name != status.Leader ||
+			var leaders []*node
+			for _, set := range status.Sets {
+				leaders = append(leaders, tb.byName(set.Leader))
+			}
+			if !loadtest.IsClusterHealthy(status, len(tb.nodes), nodeCount) || !tb.hasAllGateways(status) || !tb.hasExpectedOwners(status) ||
+				slices.Contains(leaders, nil) || i > 0 && !slices.Equal(leaders, tb.leaders) ||
 				slices.ContainsFunc(status.Nodes, func(n cluster.NodeStatus) bool { return n.DiskLow }) {
 				return false
 			}
-			leader = tb.nodes[slices.IndexFunc(tb.nodes, func(n *node) bool { return n.name == status.Leader })]
+			tb.leaders = leaders
 		}
 		return !slices.ContainsFunc(tb.gateways, func(g *node) bool { return !g.serves() })
 	})
-	return leader
 }
 
 // compare checks that the stores are identical, like `kith cluster check`. It also fails if a node had to
@@ -130,10 +155,13 @@ func (tb *testbed) compare() error {
 	var c cluster.ComparisonResult
 	tb.await("a comparison of all stores", func() bool {
 		c = cluster.ComparisonResult{}
-		return tb.nodes[0].Cluster(tb.ctx, httpapi.ClusterRequest{Do: httpapi.ClusterCheck}, &c) == nil && c.Away == nil
+		return tb.nodes[0].Cluster(tb.ctx, httpapi.ClusterRequest{Do: httpapi.ClusterCheck}, &c) == nil &&
+			!slices.ContainsFunc(c.BySet(), func(c cluster.ComparisonResult) bool { return c.Away != nil })
 	})
-	if len(c.Groups) != 1 {
-		tb.must(fmt.Errorf("the stores differ after entry %d: %v", c.Entry, c.Groups))
+	for _, c := range c.BySet() {
+		if len(c.Groups) != 1 {
+			tb.must(fmt.Errorf("the stores differ after entry %d: %v", c.Entry, c.Groups))
+		}
 	}
 	if tb.countLogged("because=stale") > 0 {
 		tb.must(errors.New("a search index was inconsistent with its store and had to be rebuilt"))
@@ -143,7 +171,7 @@ func (tb *testbed) compare() error {
 
 // copies returns the number of full store transfers, excluding the initial joins.
 func (tb *testbed) copies() int {
-	return tb.countLogged("snapshot installed") - (nodeCount - 1)
+	return tb.countLogged("snapshot installed") - (len(tb.nodes) - 1)
 }
 
 // countLogged counts the occurrences of text in the log.
@@ -153,8 +181,17 @@ func (tb *testbed) countLogged(text string) int {
 	return bytes.Count(all, []byte(text))
 }
 
+// byName returns the named node, or nil.
+func (tb *testbed) byName(name string) *node {
+	if i := slices.Index(namesOf(tb.nodes), name); i >= 0 {
+		return tb.nodes[i]
+	}
+	return nil
+}
+
+// others returns the other nodes of a node's replica set.
 func (tb *testbed) others(but *node) []*node {
-	return slices.DeleteFunc(slices.Clone(tb.nodes), func(n *node) bool { return n == but })
+	return slices.DeleteFunc(tb.setOf(but), func(n *node) bool { return n == but })
 }
 
 // await polls until done returns true. It fails on timeout or if a node exits unexpectedly.
