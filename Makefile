@@ -22,8 +22,13 @@ help: ## list the targets
 run: build ## start a server with demo data, stored in ./data
 	@exec bin/kith dev --keep
 
-cluster: build ## start the demo on three nodes that you can kill and restart; GATEWAYS=2 adds gateways
+cluster: build ## start the demo on three nodes that you can kill and restart; GATEWAYS=2 adds gateways, SETS=2 a replica set
+ifeq ($(filter-out 1,$(SETS)),)
 	@exec bin/kith dev --nodes 3 $(if $(GATEWAYS),--gateways $(GATEWAYS))
+else
+	@echo "Preparing a local S3 server. Its first build takes a few minutes."
+	@s3=$$($(SCRIPTS)/s3) && exec bin/kith dev --nodes 3 --sets $(SETS) --gateways $(or $(GATEWAYS),2) --s3-server "$$s3"
+endif
 
 build: ## build bin/kith; DEBUG=1 keeps debug information
 	@$(SCRIPTS)/build

@@ -52,6 +52,7 @@ type NodeInfo struct {
 	Capacity    int       `json:"capacity"` // max_connections
 	FreeBytes   uint64    `json:"free_bytes"`
 	Backup      time.Time `json:"backup,omitzero"` // time of the last backup
+	Load        Load      `json:"load,omitzero"`
 }
 
 // receivedHeartbeat is a peer's latest heartbeat and its time of arrival.

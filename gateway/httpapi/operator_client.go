@@ -2,8 +2,10 @@ package httpapi
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"net"
 	"net/http"
@@ -75,12 +77,16 @@ func socketAt(ctx context.Context, address string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	_ = resp.Body.Close() // Only the header matters.
+	defer resp.Body.Close()
 	if socket := resp.Header.Get(socketHeader); socket != "" {
 		return socket, nil
 	}
 	if resp.StatusCode == http.StatusServiceUnavailable {
 		return "", fmt.Errorf("the server has not started; http://%s/readyz shows what it is waiting for", address)
+	}
+	var problem struct{ Reason string }
+	if json.NewDecoder(io.LimitReader(resp.Body, internalBodyBytes)).Decode(&problem) == nil && problem.Reason == errNotOnGateway.Reason {
+		return "", fmt.Errorf("%s is a gateway; run this command on a node", address)
 	}
 	return "", fmt.Errorf("the process listening on %s is not the internal listener of a Kith server", address)
 }

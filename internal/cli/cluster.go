@@ -10,8 +10,6 @@ import (
 	"net/http"
 	"os"
 	"strings"
-	"text/tabwriter"
-	"time"
 
 	"kith/actors/cluster"
 	"kith/gateway/httpapi"
@@ -21,12 +19,12 @@ import (
 
 // ClusterCmd groups the cluster commands, which can be run on any node.
 type ClusterCmd struct {
-	Status  ClusterStatusCmd  `cmd:"" default:"withargs" help:"Show the nodes, the gateways, the leader and the cluster's fault tolerance."`
+	Status  ClusterStatusCmd  `cmd:"" default:"withargs" help:"Show the replica sets, their load, the nodes, the gateways and the cluster's fault tolerance."`
 	Invite  ClusterInviteCmd  `cmd:"" help:"Create an invitation for a new node, or for gateways."`
 	Revoke  ClusterRevokeCmd  `cmd:"" help:"Revoke a gateway invitation, and disconnect its gateways."`
 	Lead    ClusterLeadCmd    `cmd:"" help:"Transfer leadership to a node."`
 	Remove  ClusterRemoveCmd  `cmd:"" help:"Permanently remove a node from the cluster."`
-	Check   ClusterCheckCmd   `cmd:"" help:"Compare the stores of all nodes, row by row."`
+	Check   ClusterCheckCmd   `cmd:"" help:"Compare the stores of the nodes in each replica set, row by row."`
 	Recover ClusterRecoverCmd `cmd:"" help:"Recover from permanent loss of quorum using one surviving node."`
 }
 
@@ -51,94 +49,6 @@ func (f *ClusterFlags) change(out io.Writer, req httpapi.ClusterRequest) error {
 		s = cluster.Status{Node: s.Node, Verdict: s.Node + " was removed and is shutting down. Check the status on another node."}
 	}
 	return printCluster(out, s, f.JSON)
-}
-
-// ClusterStatusCmd shows the status of the cluster.
-type ClusterStatusCmd struct{ ClusterFlags }
-
-// Help returns the detailed help for `kith cluster status`.
-func (ClusterStatusCmd) Help() string {
-	return "Examples:\n\n  kith cluster\n  kith cluster status && systemctl restart kith\n\n" +
-		"Shows this node's view of the cluster, even if there is no leader. The exit code is 1 if the cluster cannot " +
-		"tolerate another node failure or a voter is still catching up. During a rolling upgrade, wait for this " +
-		"command to succeed before restarting the next node."
-}
-
-// Run implements `kith cluster status`.
-func (c *ClusterStatusCmd) Run() error { return c.Execute(os.Stdout) }
-
-// Execute is like Run, but takes its inputs and outputs as arguments.
-func (c *ClusterStatusCmd) Execute(out io.Writer) error {
-	var s cluster.Status
-	if err := c.call(context.Background(), http.MethodGet, "/admin/cluster", nil, &s); err != nil {
-		return err
-	}
-	if err := printCluster(out, s, c.JSON); err != nil || len(s.Nodes) == 0 {
-		return err
-	}
-	if s.Spare < 1 || s.Leader == "" {
-		return errors.New("the cluster cannot tolerate a node failure right now")
-	}
-	return nil
-}
-
-func printCluster(out io.Writer, s cluster.Status, asJSON bool) error {
-	if asJSON {
-		return printJSON(out, s)
-	}
-	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	if len(s.Nodes) > 0 {
-		fmt.Fprintln(table, "NODE\tROLE\tSTATE\tBEHIND\tCLIENTS\tFREE\tCLOCK\tVERSION\tBACKUP\tADDRESS")
-	}
-	notes := s.Warnings
-	for _, n := range s.Nodes {
-		if !n.Running {
-			fmt.Fprintf(table, "%s\t%s\tdown for %s\t\t\t\t\t%s\t\t%s\n", n.Name, n.Role, (time.Duration(n.AwayMs) * time.Millisecond).Round(time.Second), n.Version, n.Address)
-			if n.Problem != "" {
-				notes = append(notes, fmt.Sprintf("%s cannot be reached: %s", n.Name, n.Problem))
-			}
-			continue
-		}
-		backup := "none"
-		if !n.Backup.IsZero() {
-			backup = n.Backup.Local().Format("2006-01-02 15:04")
-		}
-		fmt.Fprintf(table, "%s\t%s\t%s\t%d\t%d\t%.0f GB\t%+d ms\t%s\t%s\t%s\n",
-			n.Name, n.Role, readiness(n.Ready), n.Behind, n.Connections, float64(n.FreeBytes)/1e9, n.AheadMs, n.Version, backup, n.Address)
-	}
-	if len(s.Nodes) > 0 {
-		fmt.Fprintln(table)
-	}
-	printGateways(table, s)
-	err := table.Flush()
-	_, printErr := fmt.Fprintln(out, strings.Join(append([]string{s.Verdict}, notes...), "\n"))
-	return cmp.Or(err, printErr)
-}
-
-func printGateways(table io.Writer, s cluster.Status) {
-	used := map[string]int{}
-	for i, g := range s.Gateways {
-		if i == 0 {
-			fmt.Fprintln(table, "GATEWAY\tSTATE\tCLIENTS\tCAPACITY\tFEED\tVERSION\tINVITATION")
-		}
-		used[g.Invitation]++
-		fmt.Fprintf(table, "%s\t%s\t%d\t%d\t%s\t%s\t%s\n", g.Name, readiness(g.Ready), g.Connections, g.Capacity, g.Feed, g.Version, g.Invitation)
-	}
-	if len(s.Gateways) > 0 {
-		fmt.Fprintln(table)
-	}
-	for _, i := range s.GatewayInvitations {
-		if used[i.ID] == 0 {
-			fmt.Fprintf(table, "No gateway uses the invitation %s of %s. To revoke it, run: kith cluster revoke %[1]s\n", i.ID, i.Created.Local().Format(time.DateOnly))
-		}
-	}
-}
-
-func readiness(ready bool) string {
-	if ready {
-		return "ready"
-	}
-	return "not ready"
 }
 
 // ClusterInviteCmd creates an invitation for a new node, or for gateways.
@@ -277,13 +187,25 @@ func (c *ClusterCheckCmd) Execute(out io.Writer) (err error) {
 	if err := c.do(httpapi.ClusterRequest{Do: httpapi.ClusterCheck}, &found); err != nil {
 		return err
 	}
+	if c.JSON {
+		err, out = printJSON(out, found), io.Discard
+	}
+	for _, set := range found.BySet() {
+		err = errors.Join(err, printComparison(out, set))
+	}
+	return err
+}
+
+// printComparison prints the result of one replica set, or returns an error if its stores differ.
+func printComparison(out io.Writer, found cluster.ComparisonResult) (err error) {
 	var groups []string
+	if found.Problem != "" {
+		return fmt.Errorf("cannot check set %d: %s", found.Set, found.Problem)
+	}
 	for _, names := range found.Groups {
 		groups = append(groups, strings.Join(names, ", "))
 	}
 	switch {
-	case c.JSON:
-		err = printJSON(out, found)
 	case len(groups) == 1 && found.Away == nil:
 		_, err = fmt.Fprintf(out, "The stores of %s are equal.\n", groups[0])
 	case len(groups) == 1:

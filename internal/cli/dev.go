@@ -34,7 +34,9 @@ type DevCmd struct {
 	Seed  uint64  `placeholder:"N" help:"Random seed for choosing log files and reactions. Default: random."`
 	Nodes int     `default:"1" placeholder:"N" help:"Number of nodes: 1, or 3 for a cluster whose nodes you can kill and restart from the keyboard."`
 
-	Gateways uint8 `placeholder:"N" help:"Number of gateways in front of the nodes, up to 6. Requires --nodes 3. Default: clients connect to the nodes."`
+	Gateways uint8  `placeholder:"N" help:"Number of gateways in front of the nodes, up to 6. Requires --nodes 3. Default: clients connect to the nodes."`
+	Sets     uint8  `placeholder:"N" help:"Number of replica sets, each with 3 nodes: 1 (the default) or 2. Two sets require --nodes 3 and --s3-server."`
+	S3Server string `name:"s3-server" placeholder:"PROGRAM" help:"Path to versitygw, the S3 server that stores the files of two replica sets."`
 
 	Model     string `placeholder:"URL" help:"URL of an OpenAI-compatible server, such as llama.cpp or Ollama, for the assistant and translation. Default: a fake model."`
 	ModelName string `placeholder:"NAME" help:"Model to use with --model. Default: the first chat model that the server lists."`
@@ -71,7 +73,7 @@ func (c *DevCmd) Run() error {
 		return c.runBehindProxy()
 	}
 	cfg, err := config.Load(c.Flags, os.Environ())
-	if err != nil {
+	if err = cmp.Or(err, c.checkSets()); err != nil {
 		return err
 	}
 	payments, url, err := serveOnLoopback(fake.New())
@@ -101,8 +103,6 @@ func (c *DevCmd) run(cfg config.Config) (err error) {
 		return errors.New("--clock cannot be used with --keep: it would expire data early and leave future timestamps in the data directory")
 	case c.Nodes > 1 && (c.Nodes != devNodes || c.Keep || c.Clock > 1 || c.Logs != "" || cfg.TLS.Set() || cfg.IsPublic()):
 		return usage("--nodes must be 1 or 3; a 3-node cluster requires a loopback address and does not support TLS, --keep, --clock or --logs")
-	case c.Gateways > 0 && (c.Nodes != devNodes || c.Gateways > maxDevGateways):
-		return usage("--gateways requires --nodes 3, and must be at most 6")
 	case !c.Keep:
 		cfg.Backup.Schedule = ""                               // No later server would expire the backups of a temporary store.
 		if cfg.Backup.Dir, err = cfg.BackupDir(); err != nil { // Keep backups outside the temporary directory.

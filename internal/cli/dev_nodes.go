@@ -30,16 +30,17 @@ import (
 )
 
 const (
-	devNodes       = 3
-	maxDevGateways = 9 - devNodes           // each process has a digit key
-	devPoll        = 250 * time.Millisecond // matches the interval at which nodes exchange status
+	devNodes        = 3                      // per replica set
+	maxDevProcesses = 9                      // each process has a digit key
+	devPoll         = 250 * time.Millisecond // matches the interval at which nodes exchange status
 )
 
 // A devCluster implements `kith dev --nodes 3`: one process per node or gateway, behind a reverse proxy.
 type devCluster struct {
 	cfg         config.Config // DataDir is the first node's directory
+	nodeCount   int           // in all replica sets
 	dir, url    string
-	modelFlags  []string // passed to each node
+	flags       []string // passed to each node
 	gatewayJoin string   // the gateways' invitation
 	out         io.Writer
 	children    sync.WaitGroup
@@ -58,9 +59,9 @@ type devNode struct {
 	ready   bool
 }
 
-func devName(i int) string {
-	if i >= devNodes {
-		return fmt.Sprint("gateway-", i-devNodes+1)
+func (d *devCluster) name(i int) string {
+	if i >= d.nodeCount {
+		return fmt.Sprint("gateway-", i-d.nodeCount+1)
 	}
 	return fmt.Sprint("node-", i+1)
 }
@@ -72,9 +73,9 @@ func (c *DevCmd) runNodes(cfg config.Config, fakeModel string) error {
 		return fmt.Errorf("listen for clients: %w", err)
 	}
 	d := &devCluster{cfg: cfg, dir: cfg.DataDir, url: "http://" + listener.Addr().String(), out: os.Stdout}
-	d.nodes = make([]devNode, devNodes+c.Gateways)
-	d.modelFlags = []string{"--fake-model=" + fakeModel, "--model=" + c.Model, "--model-name=" + c.ModelName}
-	d.cfg.DataDir = filepath.Join(d.dir, devName(0))
+	d.nodeCount, d.nodes = c.nodeCount(), make([]devNode, c.nodeCount()+int(c.Gateways))
+	d.flags = []string{"--fake-model=" + fakeModel, "--model=" + c.Model, "--model-name=" + c.ModelName}
+	d.cfg.DataDir = filepath.Join(d.dir, d.name(0))
 	front := d.proxy()
 	server := &http.Server{Handler: front, ReadHeaderTimeout: time.Minute}
 	go func() { _ = server.Serve(listener) }() // A failure surfaces as connection errors in the demo.
@@ -82,7 +83,12 @@ func (c *DevCmd) runNodes(cfg config.Config, fakeModel string) error {
 	defer d.children.Wait()
 	ctx, quit := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 	defer quit() // Canceling ctx kills the nodes.
-	d.show("Starting 3 nodes and setting up the demo…\n", "")
+	d.show(fmt.Sprintf("Starting %d nodes and setting up the demo…\n", d.nodeCount), "")
+	if c.Sets > 1 {
+		if err := d.startS3(ctx, c.S3Server); err != nil {
+			return fmt.Errorf("start the S3 server: %w", err)
+		}
+	}
 	t, err := d.grow(ctx, c.Pace)
 	if ctx.Err() != nil {
 		return nil
@@ -119,12 +125,12 @@ func (d *devCluster) grow(ctx context.Context, pace float64) (*demo.Town, error)
 		var args []string
 		var invitation httpapi.Invitation
 		switch first := (ClusterFlags{AdminFlags: d.adminFlags(0)}); {
-		case i == devNodes:
+		case i == d.nodeCount:
 			if err := first.do(httpapi.ClusterRequest{Do: httpapi.ClusterInviteGateway}, &invitation); err != nil {
 				return nil, err
 			}
 			d.gatewayJoin = invitation.Join
-		case i > 0 && i < devNodes:
+		case i > 0 && i < d.nodeCount:
 			if err := first.do(httpapi.ClusterRequest{Do: httpapi.ClusterInvite, Listen: "127.0.0.1:0"}, &invitation); err != nil {
 				return nil, err
 			}
@@ -135,9 +141,14 @@ func (d *devCluster) grow(ctx context.Context, pace float64) (*demo.Town, error)
 		}
 		for d.pollStatus(ctx); !d.node(i).ready; d.pollStatus(ctx) {
 			if time.Sleep(devPoll / 5); d.node(i).process == nil {
-				log, err := os.ReadFile(filepath.Join(d.dir, devName(i)+".log"))
-				return nil, errors.Join(fmt.Errorf("%s exited:\n%s", devName(i), log), err)
+				log, err := os.ReadFile(filepath.Join(d.dir, d.name(i)+".log"))
+				return nil, errors.Join(fmt.Errorf("%s exited:\n%s", d.name(i), log), err)
 			}
+		}
+	}
+	if d.nodeCount > devNodes {
+		if err := d.split(ctx); err != nil {
+			return nil, fmt.Errorf("split the cluster: %w", err)
 		}
 	}
 	tokens := newSigner(d.cfg)
@@ -163,7 +174,7 @@ func (d *devCluster) node(i int) devNode {
 }
 
 func (d *devCluster) adminFlags(i int) AdminFlags {
-	return AdminFlags{Addr: d.node(i).Internal, DataDir: filepath.Join(d.dir, devName(i))}
+	return AdminFlags{Addr: d.node(i).Internal, DataDir: filepath.Join(d.dir, d.name(i))}
 }
 
 func (d *devCluster) change(i int, do func(*devNode)) {
@@ -175,17 +186,17 @@ func (d *devCluster) change(i int, do func(*devNode)) {
 // start runs node or gateway i as a child process until ctx is done. The child exits when its stdin closes, so it
 // cannot outlive this process.
 func (d *devCluster) start(ctx context.Context, i int, environ ...string) error {
-	dir := filepath.Join(d.dir, devName(i))
+	dir := filepath.Join(d.dir, d.name(i))
 	log, err := os.OpenFile(dir+".log", os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
 	if err != nil {
 		return err
 	}
 	defer log.Close()
-	cmd := exec.CommandContext(ctx, "/proc/self/exe", append(slices.Concat(os.Args[1:], d.modelFlags), "--behind", d.url, "--data-dir", dir,
-		"--listen-ws", "127.0.0.1:0", "--listen-internal", "127.0.0.1:0", "--set", "backup.schedule=", "--set", "cluster.name="+devName(i),
+	cmd := exec.CommandContext(ctx, "/proc/self/exe", append(slices.Concat(os.Args[1:], d.flags), "--behind", d.url, "--data-dir", dir,
+		"--listen-ws", "127.0.0.1:0", "--listen-internal", "127.0.0.1:0", "--set", "backup.schedule=", "--set", "cluster.name="+d.name(i),
 		"--set", "payments.fake_url="+d.cfg.Payments.FakeURL)...)
 	cmd.Args[0], cmd.Env, cmd.Stderr, cmd.SysProcAttr = os.Args[0], append(os.Environ(), environ...), log, &syscall.SysProcAttr{Setpgid: true}
-	if i >= devNodes {
+	if i >= d.nodeCount {
 		cmd.Args, cmd.Env = append(cmd.Args, "--as-gateway"), append(cmd.Env, "KITH_CLUSTER__JOIN="+d.gatewayJoin)
 	}
 	_, inErr := cmd.StdinPipe()
@@ -194,7 +205,7 @@ func (d *devCluster) start(ctx context.Context, i int, environ ...string) error 
 		err = cmd.Start()
 	}
 	if err != nil {
-		return fmt.Errorf("start %s: %w", devName(i), err)
+		return fmt.Errorf("start %s: %w", d.name(i), err)
 	}
 	d.change(i, func(n *devNode) { n.process = cmd.Process })
 	d.children.Go(func() { // Runs until the node exits.
@@ -215,13 +226,14 @@ func (d *devCluster) start(ctx context.Context, i int, environ ...string) error 
 // ready node.
 func (d *devCluster) pollStatus(ctx context.Context) (s cluster.Status) {
 	s.Verdict = "No node is responding."
+	fromReady := false
 	for i := range len(d.nodes) {
 		ctx, cancel := context.WithTimeout(ctx, 4*devPoll)
 		admin, ready := d.adminFlags(i), false
 		if admin.Addr != "" {
 			ready = isReady(ctx, admin.Addr)
-			if its := (cluster.Status{}); i < devNodes && (ready || s.Node == "") && admin.call(ctx, http.MethodGet, "/admin/cluster", nil, &its) == nil {
-				s = its
+			if its := (cluster.Status{}); i < d.nodeCount && (ready && !fromReady || s.Node == "") && admin.call(ctx, http.MethodGet, "/admin/cluster", nil, &its) == nil {
+				s, fromReady = its, ready
 			}
 		}
 		cancel()
@@ -255,7 +267,7 @@ func (d *devCluster) handleKeys(ctx context.Context, keys <-chan byte) {
 		}
 		for i := range len(d.nodes) {
 			switch n, named := d.node(i), key == byte('1'+i); {
-			case n.process != nil && (named || key == 'k' && s.Leader == devName(i)):
+			case n.process != nil && (named || key == 'k' && leads(s, d.name(i))):
 				_ = n.process.Kill() // The process may have just exited.
 			case named:
 				if err := d.start(ctx, i); err != nil {
@@ -266,39 +278,60 @@ func (d *devCluster) handleKeys(ctx context.Context, keys <-chan byte) {
 	}
 }
 
+func leads(s cluster.Status, name string) bool {
+	return slices.ContainsFunc(s.Sets, func(set cluster.SetStatus) bool { return set.Leader == name })
+}
+
+// setColumn returns the status table's cell for the replica set of a process. It is empty with only one set.
+func setColumn(s cluster.Status, name string) string {
+	if len(s.Sets) < 2 {
+		return ""
+	}
+	label := ""
+	for _, set := range s.Sets {
+		if slices.ContainsFunc(set.Nodes, func(n cluster.NodeStatus) bool { return n.Name == name }) {
+			label = fmt.Sprint("set ", set.ID)
+		}
+	}
+	return fmt.Sprintf("%-8s", label)
+}
+
 func (d *devCluster) statusTable(s cluster.Status) string {
 	p, text := paletteFor(d.out), "\n"
-	width := len(devName(len(d.nodes) - 1))
+	width := len(d.name(len(d.nodes) - 1))
 	for i := range len(d.nodes) {
 		n, state, colour, more := d.node(i), "follower", green, ""
 		switch {
 		case n.process == nil:
-			if state, colour = "down", magenta; i < devNodes && s.Spare > 0 {
+			if state, colour = "down", magenta; i < d.nodeCount && s.Spare > 0 {
 				s.Verdict = "The other nodes have not detected the failure yet."
 			}
 		case !n.ready:
 			state, colour = "waiting", yellow
-		case i >= devNodes:
+		case i >= d.nodeCount:
 			state = "ready"
-		case s.Leader == devName(i):
+		case leads(s, d.name(i)):
 			state, colour = "leader", bold+";"+green
 		}
-		for _, seen := range s.Nodes {
-			if seen.Name == devName(i) && n.ready {
+		for _, seen := range s.AllNodes() {
+			if seen.Name == d.name(i) && n.ready {
 				more = fmt.Sprintf("%3d clients   %s", seen.Connections, p.paint(faint, "kith console --addr "+strings.TrimPrefix(n.Internal, "http://")))
 			}
 		}
 		for _, seen := range s.Gateways {
-			if seen.Name == devName(i) && n.ready {
+			if seen.Name == d.name(i) && n.ready {
 				more = fmt.Sprintf("%3d clients   %s", seen.Connections, p.paint(faint, "feed from "+seen.Feed))
 			}
 		}
-		text += fmt.Sprintf("  %s  %-*s  %s  %s\n", p.paint(cyan, fmt.Sprint(i+1)), width, devName(i), p.paint(colour, fmt.Sprintf("%-8s", state)), more)
+		text += fmt.Sprintf("  %s  %-*s  %s  %s\n", p.paint(cyan, fmt.Sprint(i+1)), width, d.name(i), setColumn(s, d.name(i))+p.paint(colour, fmt.Sprintf("%-8s", state)), more)
 	}
-	if s.Spare < 0 { // Replace the operator-oriented verdict with a simpler one.
+	leader := "the leader"
+	if d.nodeCount > devNodes {
+		leader = "both leaders"
+	} else if s.Spare < 0 { // Replace the operator-oriented verdict with a simpler one.
 		s.Verdict = "No quorum. New messages are queued until a second node is running."
 	}
-	return text + "\n  " + s.Verdict + "\n\n" + p.paint(cyan, fmt.Sprintf("  k: kill the leader   1 to %d: kill or start that process   q: quit", len(d.nodes))) + "\n"
+	return text + "\n  " + s.Verdict + "\n\n" + p.paint(cyan, fmt.Sprintf("  k: kill %s   1 to %d: kill or start that process   q: quit", leader, len(d.nodes))) + "\n"
 }
 
 // show prints lines above the status table. A nonempty board replaces the table.

@@ -25,7 +25,7 @@ func (d *devCluster) proxy() *http.ServeMux {
 		Rewrite:   func(r *httputil.ProxyRequest) { r.Out.URL.Scheme, r.Out.URL.Host = "http", "nodes" },
 		Transport: &http.Transport{DialContext: d.dial, DisableKeepAlives: true, DisableCompression: true}, FlushInterval: -1,
 		ErrorHandler: func(w http.ResponseWriter, _ *http.Request, _ error) {
-			http.Error(w, "No server responded. At least 2 of the 3 nodes must be running, and a gateway if you use gateways.", http.StatusServiceUnavailable)
+			http.Error(w, "No server responded. At least 2 of the 3 nodes in each set must be running, and a gateway if you use gateways.", http.StatusServiceUnavailable)
 		},
 	})
 	mux.HandleFunc(signin.MailboxPath, func(w http.ResponseWriter, r *http.Request) { // Serve the combined codes of all nodes.
@@ -46,8 +46,8 @@ func (d *devCluster) dial(ctx context.Context, network, _ string) (net.Conn, err
 	ctx, cancel := context.WithTimeout(ctx, proxyTimeout)
 	defer cancel()
 	targets := d.nodes
-	if len(targets) > devNodes {
-		targets = targets[devNodes:]
+	if len(targets) > d.nodeCount {
+		targets = targets[d.nodeCount:]
 	}
 	for ; ctx.Err() == nil; time.Sleep(devPoll / 10) {
 		d.mu.Lock()

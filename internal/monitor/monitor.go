@@ -73,6 +73,7 @@ type Monitor struct {
 	began        map[string]snapshot // the start of each span's next point
 	recent, hour []snapshot          // oldest first; never empty
 	snapshots    int
+	latest       Stats // replaced by each sample, and never modified
 }
 
 // Open returns a Monitor with the history saved at path. If the file is missing or unreadable, the history
@@ -91,6 +92,7 @@ func Open(path string, metrics prometheus.Gatherer, log *slog.Logger, now func()
 	}
 	first := m.read()
 	m.recent, m.hour = []snapshot{first}, []snapshot{first}
+	m.latest, _ = first.since(first).stats()
 	for span := range spans {
 		m.began[span] = first
 	}
@@ -133,6 +135,14 @@ func (m *Monitor) Marks() []Mark {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return slices.Clone(m.history.Marks)
+}
+
+// Latest returns the statistics for the 30 seconds before the last sample. Unlike Report, it gathers no
+// metrics, so it is cheap. The caller must not modify the result.
+func (m *Monitor) Latest() Stats {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.latest
 }
 
 // A Report summarizes a server's health.
@@ -227,6 +237,7 @@ func (m *Monitor) sample(last bool) (due bool) {
 			m.history.Points[span], m.began[span] = appendBounded(m.history.Points[span], r.point(m.began[span]), maxPoints), r
 		}
 	}
+	m.latest, _ = r.since(m.recent[0]).stats()
 	m.recent = appendBounded(m.recent, r, recentSnapshots)
 	if due = m.snapshots%keepEvery == 0; due {
 		m.hour = appendBounded(m.hour, r, hourSnapshots)

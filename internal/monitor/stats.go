@@ -14,6 +14,7 @@ type Stats map[string]float64
 const (
 	Connected   = "connected"
 	Messages    = "messages_per_second"
+	Commands    = "commands_per_second" // including tells and timers; 0 on a follower
 	Refused     = "messages_refused"
 	SendMs      = "send_ms"       // from a message's arrival until it is durable
 	DiskMs      = "disk_ms"       // commit latency
@@ -54,6 +55,7 @@ var sources = []struct {
 	{DiskWorstMs, commitSeconds, func(r snapshot, metric string) float64 { return r.histograms[metric].quantileMs(1) }},
 	{DiskHangsMs, "kith_storage_commit_running_seconds", func(r snapshot, metric string) float64 { return 1000 * level(r, metric) }},
 	{Stalls, "kith_storage_write_stalls_total", increase},
+	{Commands, "kith_host_group_outcomes", rate},
 	{Waiting, "kith_host_unreleased", level},
 	{Overloaded, "kith_host_overloaded_total", increase},
 	{CoresUsed, "process_cpu_seconds_total", rate},

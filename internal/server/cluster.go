@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
+	"math"
 	"net"
 	"slices"
 	"strings"
@@ -21,6 +22,7 @@ import (
 	"kith/gateway/auth"
 	"kith/gateway/httpapi"
 	"kith/internal/config"
+	"kith/internal/monitor"
 	"kith/internal/service/files"
 	"kith/storage"
 	"kith/storage/objects"
@@ -70,8 +72,17 @@ func (n *Node) lead(ctx context.Context, h *host.Host) {
 func (n *Node) about() cluster.NodeInfo {
 	return cluster.NodeInfo{
 		Settings: n.settingsHash, FilesAt: n.fileSync.at.Load(), HasFiles: n.fileSync.isComplete(), Connections: n.hub.Sessions(), FreeBytes: n.DB.FreeBytes(),
-		Backup: n.lastListedBackup(), Capacity: n.Config.MaxConnections,
+		Backup: n.lastListedBackup(), Capacity: n.Config.MaxConnections, Load: n.recentLoad(),
 	}
+}
+
+func (n *Node) recentLoad() cluster.Load {
+	m := n.monitor.Load()
+	if m == nil {
+		return cluster.Load{}
+	}
+	s := m.Latest()
+	return cluster.Load{Commands: s[monitor.Commands], CPUPercent: math.Round(100 * s[monitor.CoresUsed] / max(1, s[monitor.Cores])), StoreBytes: uint64(s[monitor.Stored])}
 }
 
 // hashOfSettings hashes the settings that must match on all nodes: those that affect commands or tokens,

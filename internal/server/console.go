@@ -31,6 +31,7 @@ func (n *Node) openConsole(socket string) httpapi.Console {
 		Monitor: monitor.Open(filepath.Join(n.Config.DataDir, datadir.FiguresFile), n.Metrics, n.Log, time.Now), Diagnostics: n.diagnostics.Totals,
 		FlushAdCounts: n.sponsored.Flush,
 	}
+	n.monitor.Store(n.Console.Monitor)
 	handlers := n.Console.Handlers()
 	maps.Copy(handlers, Operator{n}.tenantHandlers())
 	maps.Copy(handlers, Operator{n}.auditHandlers())

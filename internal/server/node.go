@@ -134,7 +134,8 @@ type Node struct {
 	// Cluster state.
 	clusterFiles  *cluster.Files
 	fileSync      fileSyncState
-	peerConnected chan struct{} // wakes syncWithPeers
+	peerConnected chan struct{}                   // wakes syncWithPeers
+	monitor       atomic.Pointer[monitor.Monitor] // nil until the console opens
 	settingsHash  string
 	tail          func(leaderTailRequest) (httpapi.TailResult, error)
 

@@ -15,6 +15,11 @@ nodes:
   founder: false
   # The nodes' kith.toml: tenants, backups, tracing and so on. The chart's own settings override it.
   config: ""
+  # The replica sets, each with three nodes. To split a set, add an entry with the ID of the new set and the ID of
+  # the set that it comes from, such as {id: 32, from: 0}. Never remove an entry after its split.
+  sets: [{id: 0}]
+  # Copies the key "s3" of the nodes' secret to /run/kith/s3, for files.s3.secret_key_file. A split requires files in S3.
+  s3Secret: false
   # Kith sizes its caches from the memory limit.
   resources: {requests: {cpu: "1", memory: 2Gi}, limits: {memory: 2Gi}}
   # Allow space for two copies of the store, which a node needs when it resyncs from a peer.

@@ -31,20 +31,29 @@ metadata: {name: {{ $name }} }
 spec:
   maxUnavailable: 1
   selector: {matchLabels: { {{ template "kith.node" . }} }}
+{{- range .Values.nodes.sets }}
+{{- /* A new node tries its own set first. Before the split, it reaches the parent set instead. */}}
+{{- $set := $name }}{{ $label := "" }}{{ $parentNodes := "" }}
+{{- if .id }}
+{{- $set = print $name "-set" .id }}{{ $label = print ", kith/set: set" .id }}
+{{- $parent := $name }}{{ if .from }}{{ $parent = print $name "-set" .from }}{{ end }}
+{{- $parentNodes = printf ",%[1]s-0.%[2]s-nodes:8004,%[1]s-1.%[2]s-nodes:8004,%[1]s-2.%[2]s-nodes:8004" $parent $name }}
+{{- end }}
+{{- with $ }}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
-metadata: {name: {{ $name }} }
+metadata: {name: {{ $set }} }
 spec:
   serviceName: {{ $name }}-nodes
   replicas: 3
   # Start pods in parallel, because a node is not ready without a quorum. Upgrades still replace one pod at a time.
   podManagementPolicy: Parallel
   minReadySeconds: 10
-  selector: {matchLabels: { {{ template "kith.node" . }} }}
+  selector: {matchLabels: { {{ template "kith.node" . }}{{ $label }} }}
   template:
     metadata:
-      labels: { {{ template "kith.node" . }} }
+      labels: { {{ template "kith.node" . }}{{ $label }} }
       annotations: {checksum/config: "{{ sha256sum .Values.nodes.config }}"} # A change restarts the pods.
     spec:
       {{- template "kith.pod" }}
@@ -57,12 +66,12 @@ spec:
         - topologyKey: topology.kubernetes.io/zone
           maxSkew: 1
           whenUnsatisfiable: ScheduleAnyway
-          labelSelector: {matchLabels: { {{ template "kith.node" . }} }}
+          labelSelector: {matchLabels: { {{ template "kith.node" . }}{{ $label }} }}
       initContainers:
         # Copy the secrets, because mounted secrets belong to root and Kith requires files that only its own user can read.
         - name: secrets
           {{- template "kith.container" . }}
-          command: [install, --mode=0600, /secret/cluster, /secret/encryption, /secret/metrics, /run/kith/]
+          command: [install, --mode=0600, /secret/cluster, /secret/encryption, /secret/metrics, {{ if .Values.nodes.s3Secret }}/secret/s3, {{ end }}/run/kith/]
           volumeMounts:
             - {name: secret, mountPath: /secret}
             - {name: private, mountPath: /run/kith}
@@ -79,7 +88,7 @@ spec:
             - {name: KITH_ENCRYPTION__HOLDERS__MAIN__FILE, value: /run/kith/encryption}
             - {name: KITH_CLUSTER__LISTEN, value: ":8004"}
             - {name: KITH_CLUSTER__ADVERTISE, value: "$(KITH_CLUSTER__NAME).{{ $name }}-nodes:8004"}
-            - {name: KITH_CLUSTER__JOIN, value: "{{ $name }}-0.{{ $name }}-nodes:8004,{{ $name }}-1.{{ $name }}-nodes:8004,{{ $name }}-2.{{ $name }}-nodes:8004"}
+            - {name: KITH_CLUSTER__JOIN, value: "{{ $set }}-0.{{ $name }}-nodes:8004,{{ $set }}-1.{{ $name }}-nodes:8004,{{ $set }}-2.{{ $name }}-nodes:8004{{ $parentNodes }}"}
             - {name: KITH_CLUSTER__SECRET_FILE, value: /run/kith/cluster}
             {{- if .Values.nodes.founder }}
             - {name: KITH_CLUSTER__FOUNDER, value: "{{ $name }}-0"}
@@ -124,3 +133,5 @@ spec:
         storageClassName: {{ quote . }}
         {{- end }}
         resources: {requests: {storage: {{ quote .Values.nodes.storage }} }}
+{{- end }}
+{{- end }}

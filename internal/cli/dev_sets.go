@@ -1,0 +1,89 @@
+package cli
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"syscall"
+	"time"
+
+	"kith/gateway/httpapi"
+	"kith/loadtest"
+)
+
+const (
+	// maxDevSets leaves digit keys for three gateways.
+	maxDevSets = 2
+	// devSetupTimeout limits the waits for the S3 server and for the nodes of the second set.
+	devSetupTimeout = time.Minute
+)
+
+// checkSets validates --sets and --gateways.
+func (c *DevCmd) checkSets() error {
+	switch most := maxDevProcesses - c.nodeCount(); {
+	case c.Sets > maxDevSets || c.Sets > 1 && (c.Nodes != devNodes || c.S3Server == ""):
+		return usage("--sets must be 1 or 2; two sets require --nodes 3 and --s3-server, or run make cluster SETS=2")
+	case c.Gateways > 0 && (c.Nodes != devNodes || int(c.Gateways) > most):
+		return usage(fmt.Sprintf("--gateways requires --nodes 3, and must be at most %d", most))
+	}
+	return nil
+}
+
+func (c *DevCmd) nodeCount() int { return devNodes * int(max(1, c.Sets)) }
+
+// startS3 runs the versitygw program until ctx is done, and makes the nodes store their files in it.
+func (d *devCluster) startS3(ctx context.Context, program string) error {
+	free, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		return err
+	}
+	address, secret, dir := free.Addr().String(), rand.Text(), filepath.Join(d.dir, "s3")
+	buckets, attributes, secretFile := filepath.Join(dir, "buckets"), filepath.Join(dir, "attributes"), filepath.Join(dir, "secret")
+	cmd := exec.CommandContext(ctx, program, "--quiet", "--keep-alive", "--port", address, "posix", "--sidecar", attributes, buckets)
+	cmd.Env, cmd.Stderr = []string{"ROOT_ACCESS_KEY=kith", "ROOT_SECRET_KEY=" + secret}, os.Stderr
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
+	if err := errors.Join(free.Close(), os.MkdirAll(filepath.Join(buckets, "kith"), 0o700), os.Mkdir(attributes, 0o700),
+		os.WriteFile(secretFile, []byte(secret), 0o600), cmd.Start()); err != nil {
+		return err
+	}
+	d.children.Go(func() { _ = cmd.Wait() }) // The process is always killed.
+	for _, setting := range []string{"url=http://" + address, "bucket=kith", "access_key=kith", "secret_key_file=" + secretFile} {
+		d.flags = append(d.flags, "--set=files.s3."+setting)
+	}
+	return awaitSetup(ctx, func() bool {
+		conn, err := net.Dial("tcp", address)
+		return err == nil && conn.Close() == nil
+	})
+}
+
+// split moves half of the shards to the nodes that did not become voters.
+func (d *devCluster) split(ctx context.Context) error {
+	healthy := func() bool { return loadtest.IsClusterHealthy(d.pollStatus(ctx), d.nodeCount, devNodes) }
+	if err := awaitSetup(ctx, healthy); err != nil {
+		return err
+	}
+	req := httpapi.ClusterRequest{Do: httpapi.ClusterSplit}
+	for _, n := range d.pollStatus(ctx).Nodes {
+		if n.Role == "learner" {
+			req.Onto = append(req.Onto, n.Name)
+		}
+	}
+	if err := (&ClusterFlags{AdminFlags: d.adminFlags(0)}).do(req, new(any)); err != nil {
+		return err
+	}
+	return awaitSetup(ctx, healthy)
+}
+
+func awaitSetup(ctx context.Context, done func() bool) error {
+	ctx, cancel := context.WithTimeout(ctx, devSetupTimeout)
+	defer cancel()
+	for ctx.Err() == nil && !done() {
+		time.Sleep(devPoll)
+	}
+	return ctx.Err()
+}
