@@ -109,32 +109,68 @@ func hashOf(ctx context.Context, rows entity.Reader, shards []uint32) (hash uint
 }
 
 // ComparisonResult is the result of a consistency check at log index Entry. Away lists the nodes that were
-// unavailable.
+// unavailable. It describes one replica set.
 type ComparisonResult struct {
-	Entry  uint64     `json:"entry"`
-	Groups [][]string `json:"groups"` // node names, grouped by checksum; largest group first
-	Away   []string   `json:"away,omitempty"`
+	Set     uint16     `json:"set"`
+	Entry   uint64     `json:"entry"`
+	Groups  [][]string `json:"groups"` // node names, grouped by checksum; largest group first
+	Away    []string   `json:"away,omitempty"`
+	Problem string     `json:"problem,omitempty"` // why the set could not be checked
+
+	OtherSets []ComparisonResult `json:"other_sets,omitempty"` // only in the result for set 0
 }
 
-// Compare makes every running node hash its entire store at the same log index, and waits for the results.
+// BySet returns the result of each replica set.
+func (c ComparisonResult) BySet() []ComparisonResult {
+	return append([]ComparisonResult{c}, c.OtherSets...)
+}
+
+// Compare makes the running nodes of each replica set hash their entire stores at the same log index, and waits
+// for the results. It returns an error only if no set could be checked.
 func (n *Node) Compare() (ComparisonResult, error) {
-	from, err := n.rpcs.compare(struct{}{})
-	if err != nil {
+	all, err := eachSet(n.Sets(), func(set uint16) (ComparisonResult, error) {
+		c, err := n.compareSet(set)
+		if c.Set = set; err != nil {
+			c.Problem = err.Error()
+		}
+		return c, err
+	})
+	if !slices.ContainsFunc(all, func(c ComparisonResult) bool { return c.Problem == "" }) {
 		return ComparisonResult{}, err
 	}
-	for g := n.group.Load(); sleep(g.ctx, heartbeatInterval); {
-		if c, done := g.comparisonResult(from); done {
-			return c, nil
+	all[0].OtherSets = all[1:]
+	return all[0], nil
+}
+
+// compareSet polls for the result, because hashing a large store takes longer than an RPC may.
+func (n *Node) compareSet(set uint16) (ComparisonResult, error) {
+	from, err := n.rpcs.compare(set, struct{}{})
+	for err == nil && sleep(n.group.Load().ctx, heartbeatInterval) {
+		var c *ComparisonResult
+		if c, err = n.rpcs.comparison(set, from); c != nil {
+			return *c, err
 		}
 	}
-	return ComparisonResult{}, entity.ErrServerStopping
+	return ComparisonResult{}, cmp.Or[error](err, entity.ErrServerStopping)
+}
+
+// finishedComparison returns the result of a check at or after a log index, or nil if it is still running.
+func (n *Node) finishedComparison(from uint64) (*ComparisonResult, error) {
+	if g := n.group.Load(); g != nil {
+		if c, done := g.comparisonResult(from); done {
+			return &c, nil
+		}
+	}
+	return nil, nil
 }
 
 func (g *group) comparisonResult(from uint64) (c ComparisonResult, done bool) {
 	c.Entry = g.heartbeat.Load().Sum.Index
 	groups := map[uint64][]string{}
-	for _, m := range g.machine.membership.Load().Members {
+	r := g.machine.membership.Load()
+	for _, m := range r.Members {
 		switch p := g.heartbeatOf(m.ID); {
+		case r.isLeaving(m.ID):
 		case p == nil || !p.Ready && p.Sum.Index != c.Entry:
 			c.Away = append(c.Away, m.Name)
 		case p.Sum.Index != c.Entry || c.Entry < from:

@@ -57,11 +57,12 @@ const setStatusTimeout = livenessTimeout + 500*time.Millisecond
 // set, each set probes its members.
 func (g *group) setStatuses(asks bool) (all []SetStatus, own int) {
 	r := g.machine.membership.Load()
-	records := g.otherSets(r)
+	records := slices.DeleteFunc(slices.Clone(r.Sets), func(s setRecord) bool { return s.Shards == r.Shards })
+	slices.SortFunc(records, func(a, b setRecord) int { return int(a.Shards.First) - int(b.Shards.First) })
 	all = make([]SetStatus, len(records))
 	var asking sync.WaitGroup
 	for i, record := range records {
-		if all[i] = g.otherSetStatus(record); asks && all[i].Spare >= 0 {
+		if all[i] = g.otherSetStatus(record, r.Sets); asks && all[i].Spare >= 0 {
 			asking.Go(func() { g.askSetStatus(&all[i]) }) // Exits within setStatusTimeout.
 		}
 	}
@@ -83,17 +84,19 @@ func (g *group) ownSetStatus(r *membership, asks bool) SetStatus {
 	}
 	s, leader := SetStatus{Spare: r.quorumMargin(running), Splitting: r.Split != nil}, g.member.Status().Leader
 	for _, m := range r.Members {
-		s.Nodes = append(s.Nodes, g.statusOf(m, running(m.ID), leader, newest))
+		if !r.isLeaving(m.ID) {
+			s.Nodes = append(s.Nodes, g.statusOf(m, running(m.ID), leader, newest))
+		}
 	}
-	s.summarize(r.shards())
+	s.summarize(r.Shards)
 	return s
 }
 
 // otherSetStatus derives the status of another set from the heartbeats of its nodes.
-func (g *group) otherSetStatus(record setRecord) SetStatus {
+func (g *group) otherSetStatus(record setRecord, all []setRecord) SetStatus {
 	live, newest, leader := map[uint64]*Heartbeat{}, &Heartbeat{Members: record.Members}, &Heartbeat{}
 	for _, h := range g.sets.heartbeats() {
-		if h.Shards != record.Shards {
+		if h.Shards.First != record.Shards.First {
 			continue
 		}
 		if live[h.ID] = h; h.Applied > newest.Applied {
@@ -106,6 +109,12 @@ func (g *group) otherSetStatus(record setRecord) SetStatus {
 	r := membership{Members: newest.Members}
 	s := SetStatus{Nodes: []NodeStatus{}, Spare: r.quorumMargin(func(id uint64) bool { return live[id] != nil })}
 	for _, m := range r.Members {
+		if slices.ContainsFunc(all, func(other setRecord) bool {
+			return other.Shards.First > record.Shards.First && slices.ContainsFunc(other.Members, func(o member) bool { return o.ID == m.ID })
+		}) { // The set keeps the nodes of its other half as learners until a split is finished.
+			s.Splitting = true
+			continue
+		}
 		n := newNodeStatus(m, live[m.ID] != nil, leader.ID)
 		if n.Running {
 			n.addHeartbeat(live[m.ID], newest.Applied)

@@ -33,7 +33,7 @@ func TestLoadNodes_SurvivesNodeLoss(t *testing.T) {
 	must(t, err)
 	plan, err := direct.plan("steady")
 	must(t, err)
-	plan.Pace = 2 * time.Millisecond
+	plan.Users, plan.Pace = 16, 2*time.Millisecond
 	load, _, err := loadtest.StartBackground(t.Context(), server, plan)
 	must(t, err)
 	for i := range 40 {

@@ -191,6 +191,24 @@ groups:
         labels: {severity: critical}
         annotations: {summary: "The cluster cannot tolerate another node failure. Run kith cluster status."}
 
+      - alert: KithSetUnavailable
+        expr: max by (job, set) (kith_cluster_set_has_leader) == 0
+        for: 30s
+        labels: {severity: critical}
+        annotations: {summary: "Replica set {{ $labels.set }} has no leader, so its users and chats are unavailable. Run kith cluster status."}
+
+      - alert: KithSplitUnfinished
+        expr: max by (job) (kith_cluster_split_unfinished) == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "A split is waiting for nodes. Run kith cluster status, and start the nodes that are down."}
+
+      - alert: KithSplitAdvised
+        expr: max by (job, set) (kith_cluster_set_split_advised) == 1
+        for: 30m
+        labels: {severity: warning}
+        annotations: {summary: "Replica set {{ $labels.set }} is nearing its capacity. Run kith cluster status, and consider a split."}
+
       - alert: KithNodeBehind
         expr: min by (job, node) (kith_cluster_lag_entries) > 10000 and max by (job, node) (kith_cluster_unreachable_seconds) == 0
         for: 10m
