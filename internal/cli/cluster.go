@@ -25,6 +25,7 @@ type ClusterCmd struct {
 	Lead    ClusterLeadCmd    `cmd:"" help:"Transfer leadership to a node."`
 	Remove  ClusterRemoveCmd  `cmd:"" help:"Permanently remove a node from the cluster."`
 	Check   ClusterCheckCmd   `cmd:"" help:"Compare the stores of the nodes in each replica set, row by row."`
+	Split   ClusterSplitCmd   `cmd:"" help:"Move half of a replica set's shards to a new set."`
 	Recover ClusterRecoverCmd `cmd:"" help:"Recover from permanent loss of quorum using one surviving node."`
 }
 
