@@ -25,7 +25,7 @@ const (
 	logName   = "log"
 	// waitTimeout limits each wait for the cluster. It is ample even on an overloaded machine.
 	waitTimeout = 40 * time.Second
-	// pollEvery is the polling interval of await.
+	// pollEvery is the polling interval of await, per replica set, because a status request probes all sets.
 	pollEvery = 40 * time.Millisecond
 )
 
@@ -196,7 +196,7 @@ func (tb *testbed) others(but *node) []*node {
 
 // await polls until done returns true. It fails on timeout or if a node exits unexpectedly.
 func (tb *testbed) await(what string, done func() bool) {
-	for end := time.Now().Add(waitTimeout); tb.err == nil && !done(); tb.sleep(pollEvery) {
+	for end := time.Now().Add(waitTimeout); tb.err == nil && !done(); tb.sleep(pollEvery * time.Duration(*setCount)) {
 		for _, n := range tb.processes() {
 			if n.process != nil && n.ended() && !n.mayEnd {
 				tb.must(fmt.Errorf("%s exited unexpectedly: %v", n.name, n.process.ProcessState))

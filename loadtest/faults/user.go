@@ -40,7 +40,9 @@ func (u httpUser) mustCall(method string, req, resp proto.Message) {
 	tb, all := u.testbed, u.testbed.processes()
 	tb.await(method+" to succeed", func() bool {
 		n := all[rand.N(len(all))] // Retries must not change the seeded sequence of faults.
-		err := u.call(tb.ctx, n, method, req, resp)
+		ctx, cancel := context.WithTimeout(tb.ctx, waitTimeout/4)
+		defer cancel()
+		err := client.PostProto(ctx, n.HTTP, u.token, method, req, resp)
 		if err != nil {
 			tb.note("%s failed at %s: %v", method, n.name, err)
 		}
