@@ -139,6 +139,7 @@ func (s *site) chapters() []chapter {
 			guide("calls-operations", "Open the relay's port for calls, and set its limits."),
 			guide("cluster", "Add nodes, upgrade without downtime, and recover from failures."),
 			guide("gateways", "Hold more connections, and restart nodes without disconnecting clients."),
+			guide("replica-sets", "Split a cluster, so that more machines carry more writes and data."),
 		}},
 		{"Reference", []page{
 			{Name: "events", Title: "Events and signals", About: "Every event and signal that the server sends to clients.", text: s.eventsPage},
