@@ -112,6 +112,11 @@ func (n *node) start() {
 		defer close(done)
 		for lines := bufio.NewScanner(said); lines.Scan(); {
 			_, _ = fmt.Fprintln(n.testbed.log, n.name, lines.Text()) // Logging is best effort.
+			if strings.Contains(lines.Text(), proposingSplit) {
+				if proposed := n.testbed.splitProposed.Swap(nil); proposed != nil {
+					close(*proposed)
+				}
+			}
 		}
 		n.testbed.note("%s exited: %v", n.name, cmd.Wait())
 	}()

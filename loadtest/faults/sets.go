@@ -121,9 +121,11 @@ func (tb *testbed) split(shards entity.ShardRange, t *tally) error {
 }
 
 const (
-	// A kill follows the request for a split by minKillDelay to maxKillDelay. The distribution is logarithmic,
+	// A kill follows the proposal of a split by minKillDelay to maxKillDelay. The distribution is logarithmic,
 	// because the first stages of a split take milliseconds and the last ones take an election.
-	minKillDelay, maxKillDelay = 4 * time.Millisecond, 1500 * time.Millisecond
+	minKillDelay, maxKillDelay = 500 * time.Microsecond, time.Second
+	// proposingSplit is what a leader logs just before it proposes a split.
+	proposingSplit = "splitting the replica set"
 	// insideSplit marks the log line of a kill that preceded the response to the request for a split.
 	insideSplit = "inside the split"
 )
@@ -133,13 +135,18 @@ const (
 func (i *injection) interruptSplit(request func() error, voters, learners []*node) {
 	leader, n := cmp.Or(i.leader, voters[0]), i.random.IntN(nodeCount)
 	choices := [][]*node{{leader}, {voters[n]}, {learners[n]}, {leader, learners[n]}, voters, learners, slices.Concat(voters, learners)}
-	victims, began, done := choices[i.random.IntN(len(choices))], time.Now(), make(chan struct{})
+	victims, proposed, done := choices[i.random.IntN(len(choices))], make(chan struct{}), make(chan struct{})
+	i.splitProposed.Store(&proposed)
 	delay := float64(minKillDelay) * math.Pow(float64(maxKillDelay/minKillDelay), i.random.Float64())
 	go func() { // Exits when the request returns or times out.
 		defer close(done)
 		i.note("the request for the split returned: %v", request())
 	}()
-	moment := insideSplit
+	select {
+	case <-done:
+	case <-proposed:
+	}
+	moment, began := insideSplit, time.Now()
 	select {
 	case <-done:
 		moment = "after the response"

@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"kith/actors/cluster"
@@ -44,6 +45,8 @@ type testbed struct {
 	gateways []*node
 	load     *loadtest.Background
 	err      error
+
+	splitProposed atomic.Pointer[chan struct{}] // if set, closed when a node next logs proposingSplit
 }
 
 // open starts a single server, and grows it to a cluster. It returns the server that users connect to.
