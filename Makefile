@@ -22,8 +22,13 @@ help: ## list the targets
 run: build ## start a server with demo data, stored in ./data
 	@exec bin/kith dev --keep
 
-cluster: build ## start the demo on three nodes that you can kill and restart; GATEWAYS=2 adds gateways
+cluster: build ## start the demo on three nodes that you can kill and restart; GATEWAYS=2 adds gateways, SETS=2 a replica set
+ifeq ($(filter-out 1,$(SETS)),)
 	@exec bin/kith dev --nodes 3 $(if $(GATEWAYS),--gateways $(GATEWAYS))
+else
+	@echo "Preparing a local S3 server. Its first build takes a few minutes."
+	@s3=$$($(SCRIPTS)/s3) && exec bin/kith dev --nodes 3 --sets $(SETS) --gateways $(or $(GATEWAYS),2) --s3-server "$$s3"
+endif
 
 build: ## build bin/kith; DEBUG=1 keeps debug information
 	@$(SCRIPTS)/build
@@ -99,11 +104,11 @@ sim: ## run the crash simulation with new seeds; FOR=10m, FIRST=seed
 cluster-sim: ## simulate clusters with faults; FOR=10m, FIRST=seed
 	$(GO_TEST) ./actors/cluster/raft ./actors/cluster -run TestSimulated -timeout 0 -for $(or $(FOR),1m) -first $(or $(FIRST),$$(date +%s)000) -v
 
-cluster-faults: build ## inject faults into three real nodes under load; needs root; FAULTS=n, ONLY=kill,pause, SEED=n, GATEWAYS=n, MUTANT=name
+cluster-faults: build ## inject faults into real nodes under load; needs root; FAULTS=n, ONLY=kill,pause, SEED=n, GATEWAYS=n, SETS=n, SPLIT_KILLS=n, MUTANT=name
 	$(if $(MUTANT),go build -tags mutants -o bin/kith-mutants ./cmd/kith)
 	go build -o bin/kith-faults ./loadtest/faults
 	bin/kith-faults -kith bin/kith$(if $(MUTANT),-mutants) -mutant '$(MUTANT)' -gateways $(or $(GATEWAYS),0) \
-		-faults $(or $(FAULTS),1000) -only '$(ONLY)' -seed $(or $(SEED),0)
+		-sets $(or $(SETS),1) -split-kills $(or $(SPLIT_KILLS),0) -faults $(or $(FAULTS),1000) -only '$(ONLY)' -seed $(or $(SEED),0)
 
 soak: ## simulate four months of steady load; PERDAY=n sets the calls per day
 	$(GO_TEST) ./test/features -run 'TestSoak$$' -timeout 0 -perday $(or $(PERDAY),1000) -v

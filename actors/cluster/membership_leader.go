@@ -204,12 +204,22 @@ func (t *term) compareAll(struct{}) (uint64, error) {
 
 // Remove permanently removes the named node from the cluster.
 func (n *Node) Remove(name string) error {
-	_, err := n.rpcs.remove(name)
+	_, err := n.rpcs.remove(n.setOfNode(name), name)
 	return err
 }
 
-// TransferLeadership makes the named node the leader and waits for the transfer to complete.
+// TransferLeadership makes the named node the leader of its replica set, and waits for the transfer.
 func (n *Node) TransferLeadership(name string) error {
-	_, err := n.rpcs.lead(name)
+	_, err := n.rpcs.lead(n.setOfNode(name), name)
 	return err
+}
+
+// setOfNode returns the ID of the named node's replica set, or of this node's set if the name is unknown.
+func (n *Node) setOfNode(name string) uint16 {
+	for _, set := range n.Status().Sets {
+		if slices.ContainsFunc(set.Nodes, func(s NodeStatus) bool { return s.Name == name }) {
+			return set.ID
+		}
+	}
+	return n.Owned().First
 }

@@ -197,11 +197,11 @@ type leaderRPCs struct {
 	tenants tenantRPCs
 	invite  func(invitationRecord) (struct{}, error)
 	admit   func(admission) (struct{}, error)
-	remove  func(string) (struct{}, error)
-	lead    func(string) (struct{}, error)
-	compare func(struct{}) (uint64, error)
 
 	// These take the ID of a replica set.
+	remove, lead     func(uint16, string) (struct{}, error)
+	compare          func(uint16, struct{}) (uint64, error)
+	comparison       func(uint16, uint64) (*ComparisonResult, error)
 	addGatewayKey    func(uint16, gatewayKey) (string, error)
 	revokeGatewayKey func(uint16, string) (struct{}, error)
 	split            func(uint16, []string) ([]entity.ShardRange, error)
@@ -223,8 +223,11 @@ type pendingEventsRequest struct {
 func (a *leaderRPCs) register(n *Node) {
 	a.tenants.register(n)
 	a.invite, a.admit = inTerm(n, "invite", (*term).invite), inTerm(n, "admit", (*term).admit)
-	a.remove, a.lead = inTerm(n, "remove", (*term).remove), inTerm(n, "lead", (*term).transferLeadershipTo)
-	a.compare = inTerm(n, "compare", (*term).compareAll)
+	a.remove, a.lead = inTermOfSet(n, "remove", (*term).remove), inTermOfSet(n, "lead", (*term).transferLeadershipTo)
+	a.compare = inTermOfSet(n, "compare", (*term).compareAll)
+	a.comparison = inAnySet(n, "comparison", n.finishedComparison)
+	register(n, "comparison", n.finishedComparison)
+	register(n, "set_status", n.reportSetStatus)
 	a.addGatewayKey, a.revokeGatewayKey = inTermOfSet(n, "add_gateway_key", (*term).addGatewayKey), inTermOfSet(n, "revoke_gateway_key", (*term).revokeGatewayKey)
 	a.split, a.splitDone = inTermOfSet(n, "split", (*term).split), inTermOfSet(n, "split_done", (*term).splitDone)
 	a.replay = AtEachLeader(n, "replay", func(h *host.Host, _ struct{}) (int, error) { return h.ReplayDeadLetters() })

@@ -32,6 +32,7 @@ func (n *Node) openConsole(socket string) httpapi.Console {
 		FlushAdCounts: n.sponsored.Flush,
 	}
 	n.Console.RegisterRPCs()
+	n.monitor.Store(n.Console.Monitor)
 	handlers := n.Console.Handlers()
 	maps.Copy(handlers, Operator{n}.tenantHandlers())
 	maps.Copy(handlers, Operator{n}.auditHandlers())

@@ -135,7 +135,8 @@ type Node struct {
 	clusterFiles  *cluster.Files
 	fileSync      fileSyncState
 	fileScans     fileScans
-	peerConnected chan struct{} // wakes syncWithPeers
+	peerConnected chan struct{}                   // wakes syncWithPeers
+	monitor       atomic.Pointer[monitor.Monitor] // nil until the console opens
 	settingsHash  string
 	tail          func(leaderTailRequest) ([]setTail, error)
 
