@@ -1,1 +1,0 @@
-export{n as cropAvatar}from"./kBQ3ff76.js";

@@ -1,1 +1,0 @@
-export{t as ReminderBanner,n as Reminders}from"./kBIdW8kP.js";

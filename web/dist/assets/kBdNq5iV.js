@@ -1,0 +1,1 @@
+export{t as answerCall,r as declineCall,o as hangUpBeforeSignOut}from"./kB_FxEfB.js";import"./kCWu1535.js";

@@ -1,1 +1,0 @@
-export{r as askConsent}from"./kB3GtqD2.js";

@@ -1,1 +1,0 @@
-import{t as e}from"./knMqIOBK.js";import{t}from"./kBUwtJnK.js";import{Gi as n,Lr as r}from"./first-CCTF2Gkm.js";var i=({dialog:i})=>r(e,{dialog:i,group:t(i.conversation_id),first:n.value.at===`tribes`?n.value.path[2]:void 0});export{i as TribeMembers};

@@ -1,1 +1,0 @@
-export{t as ShortcutSheet}from"./kDUMp4bO.js";

@@ -1,0 +1,1 @@
+export{t as subscribe}from"./k_4OKe0d.js";

@@ -1,0 +1,1 @@
+export{n as sendCommand}from"./kDjc4nDC.js";

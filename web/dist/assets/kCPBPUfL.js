@@ -1,0 +1,1 @@
+export{r as askConsent}from"./kBWlO_R0.js";

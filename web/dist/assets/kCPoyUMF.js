@@ -1,0 +1,1 @@
+export{t as ShortcutSheet}from"./kBfF-V0c.js";

@@ -1,0 +1,1 @@
+export{t as EvidenceContent}from"./kCm9kYba.js";

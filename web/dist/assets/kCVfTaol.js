@@ -1,0 +1,1 @@
+export{t as AddressBook}from"./kxZ5PwRb.js";

@@ -1,0 +1,1 @@
+export{t as strings}from"./kCy0OqPn.js";

@@ -1,0 +1,1 @@
+export{t as saveMessage}from"./kH1xOCzM.js";

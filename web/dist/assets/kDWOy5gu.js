@@ -1,0 +1,1 @@
+export{t as MemberTabs}from"./kpTthbI9.js";

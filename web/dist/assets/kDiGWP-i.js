@@ -1,1 +1,0 @@
-export{t as answerCall,r as declineCall,o as hangUpBeforeSignOut}from"./kt3ApGHV.js";import"./kDIy48O1.js";

@@ -1,1 +1,0 @@
-export{t as ContactCard,n as isPhoneNumber}from"./kD8p31V2.js";

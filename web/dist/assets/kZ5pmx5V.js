@@ -1,1 +1,0 @@
-export{t as strings}from"./kCDylu-6.js";

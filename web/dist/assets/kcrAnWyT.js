@@ -1,1 +1,0 @@
-export{t as saveMessage}from"./kB2q-8Aq.js";

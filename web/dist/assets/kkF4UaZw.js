@@ -1,0 +1,1 @@
+export{o as withReauthentication}from"./k0hWono6.js";

@@ -1,1 +1,0 @@
-export{t as subscribe}from"./kOQ6qAK_.js";

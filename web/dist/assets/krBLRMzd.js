@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/k-g6reTR.js","assets/first-CCTF2Gkm.js","assets/kXKyaHtl.js","assets/first-CX9gUypX.css","assets/kDV0e9vQ.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kC2mlwSj.js";import{Ga as n}from"./first-CCTF2Gkm.js";var r=await t(t=>e(Object.assign({"./i18n/en.ts":()=>n(()=>import(`./k-g6reTR.js`),__vite__mapDeps([0,1,2,3])),"./i18n/ru.ts":()=>n(()=>import(`./kDV0e9vQ.js`),__vite__mapDeps([4,1,2,3])),"./i18n/zh.ts":()=>n(()=>import(`./kByNA_BQ.js`),[])}),`./i18n/${t}.ts`,3));export{r as t};

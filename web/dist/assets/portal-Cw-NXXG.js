@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/portal-D9oP-R2.js","assets/first-CCTF2Gkm.js","assets/kXKyaHtl.js","assets/first-CX9gUypX.css","assets/kBW7zl7u.js","assets/kRLq1VdP.js","assets/kC2mlwSj.js","assets/kCxgfjTr.js","assets/kDjzKliT.js","assets/portal-DsDOgZ2H.css"])))=>i.map(i=>d[i]);
-import{Ga as e}from"./first-CCTF2Gkm.js";var t=()=>e(()=>import(`./portal-D9oP-R2.js`).then(e=>e.startPortal()),__vite__mapDeps([0,1,2,3,4,5,6,7,8,9]));export{t as startPortal};
