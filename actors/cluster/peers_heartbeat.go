@@ -82,6 +82,8 @@ const (
 	journalRetention = time.Hour
 	// trimInterval is how often the Raft log is compacted. Each compaction costs two fsyncs.
 	trimInterval = 5 * time.Second
+	// storeBytesPerLogByte makes a large store retain more of its log, because its snapshot takes hours to copy.
+	storeBytesPerLogByte = 100
 )
 
 // heartbeatOf returns a member's latest heartbeat, or nil if the member is not alive.
@@ -114,7 +116,8 @@ func (g *group) runHeartbeats(ctx context.Context) {
 		}
 		if time.Since(trimmed) >= trimInterval && !g.copying() && g.machine.membership.Load().Split == nil {
 			trimmed = time.Now()
-			g.member.Trim(max(g.appliedByAll(), g.entries.TrimIndex(g.Settings.KeptLogBytes)))
+			retained := max(g.Settings.KeptLogBytes, int64(g.heartbeat.Load().Load.StoreBytes/storeBytesPerLogByte))
+			g.member.Trim(max(g.appliedByAll(), g.entries.TrimIndex(retained)))
 		}
 	}
 }

@@ -38,7 +38,7 @@ type Settings struct {
 	Voters int `toml:"voters"`
 	// KeptLogBytes is how much of the Raft log is retained for an unreachable node. A node that falls
 	// further behind fetches a snapshot of the whole store. The default of 256 MiB holds about 400,000
-	// messages, which take seconds to apply.
+	// messages, which take seconds to apply. If 1% of the store is more, that much is retained.
 	KeptLogBytes int64 `toml:"log_retention_bytes"`
 	// Region is the server's top-level region setting. All nodes must be in the same region.
 	Region string `toml:"-"`
