@@ -173,7 +173,7 @@ func (l *leader) snapshotAt(ctx context.Context, what string, at time.Time) (m s
 			return m, err
 		}
 	}
-	m.usage, m.each, err = l.server.usageOfAll(ctx)
+	m.usage, m.each, err = l.server.UsageOfAll(ctx)
 	m.at = time.Now()
 	return m, err
 }

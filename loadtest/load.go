@@ -252,7 +252,7 @@ type snapshot struct {
 }
 
 func (l *load) snapshot(ctx context.Context) (m snapshot, err error) {
-	if m.usage, m.each, err = l.server.usageOfAll(ctx); err != nil {
+	if m.usage, m.each, err = l.server.UsageOfAll(ctx); err != nil {
 		return m, err
 	}
 	err = l.pool.do(ctx, func() { m.at, m.counts, m.times = time.Now(), l.counts(), l.rules.Times.Take() })

@@ -55,9 +55,9 @@ func (s *Server) reachable(ctx context.Context) []*Server {
 	return all
 }
 
-// usageOfAll returns the total usage of all processes, and that of each. In a cluster, it returns
+// UsageOfAll returns the total usage of all processes, and that of each. In a cluster, it returns
 // zero if any process's usage is unavailable.
-func (s *Server) usageOfAll(ctx context.Context) (sum Usage, each []Usage, err error) {
+func (s *Server) UsageOfAll(ctx context.Context) (sum Usage, each []Usage, err error) {
 	for _, n := range s.processes() {
 		u, err := n.Usage(ctx)
 		if err != nil && s.Others == nil {
@@ -70,6 +70,18 @@ func (s *Server) usageOfAll(ctx context.Context) (sum Usage, each []Usage, err e
 		each = append(each, u)
 	}
 	return sum, each, nil
+}
+
+// MaxMetric returns the highest value of a metric in any process, or 0 if none has it.
+func (s *Server) MaxMetric(ctx context.Context, name string) (highest float64, err error) {
+	for _, n := range s.processes() {
+		values, err := n.someMetrics(ctx, "/metrics", 0, name)
+		if err != nil {
+			return 0, err
+		}
+		highest = max(highest, values[name])
+	}
+	return highest, nil
 }
 
 // profileAll profiles all nodes concurrently, and writes the profiles to file, file.2, file.3 and so on.

@@ -17,6 +17,7 @@ type LoadPushCmd struct {
 	Warmup  time.Duration `default:"12s" help:"Pause after users disconnect. If it is too short, the result includes the cost of marking them offline."`
 	Dir     string        `placeholder:"DIR" help:"Directory for the server's store, on the disk you want to measure. Default: the system temporary directory."`
 	Profile string        `placeholder:"FILE" help:"Save a CPU profile of the server, excluding each user's first notification."`
+	nodeFlags
 	reportFlags
 }
 
@@ -50,6 +51,9 @@ func (c *LoadPushCmd) Run() error {
 		return usage(fmt.Sprintf("--members must be at most %d and must divide --users evenly", maxPushedMembers))
 	}
 	flags := loadFlags{Spawn: true, Dir: c.Dir, Profile: c.Profile, reportFlags: c.reportFlags}
+	if err := c.allow(&flags); err != nil {
+		return err
+	}
 	plan := loadtest.Plan{Kind: "push", Users: c.Users, Dialogs: c.Dialogs, Members: c.Members, Rate: c.Rate, Warmup: c.Warmup}
 	return flags.measure(plan, 2*c.Users+c.Dialogs, features.Push, features.PushSettings()...)
 }

@@ -38,10 +38,11 @@ func PushSettings() []string {
 
 // A PushReport holds the results of the push workload.
 type PushReport struct {
-	Pushes  int       `json:"pushes"`
-	Without PushRound `json:"without_token"`
-	First   PushRound `json:"first_push"` // includes computing the badge count from scratch
-	Later   PushRound `json:"later_push"`
+	Pushes      int       `json:"pushes"`
+	BusiestNode int       `json:"busiest_node_pushes"` // the most that one node has sent
+	Without     PushRound `json:"without_token"`
+	First       PushRound `json:"first_push"` // includes computing the badge count from scratch
+	Later       PushRound `json:"later_push"`
 }
 
 // A PushRound is the server's cost per message and recipient.
@@ -82,6 +83,11 @@ func Push(ctx context.Context, s *loadtest.Server, p loadtest.Plan) (*loadtest.R
 			return nil, fmt.Errorf("%s got %d pushes for %d messages", loadtest.UserName(n), got, 1+laterRounds)
 		}
 	}
+	busiest, err := s.MaxMetric(ctx, "kith_push_attempt_seconds_count")
+	if err != nil {
+		return nil, err
+	}
+	r.BusiestNode = int(busiest)
 	return p.Report(ctx, s, r)
 }
 
@@ -182,7 +188,7 @@ func (l *pushLoad) disconnect(people int) {
 
 // measure runs the given number of rounds for plan.Users recipients, starting at index first.
 func (l *pushLoad) measure(ctx context.Context, r *PushRound, first, rounds int) (err error) {
-	before, err := l.server.Usage(ctx)
+	before, _, err := l.server.UsageOfAll(ctx)
 	if err != nil {
 		return err
 	}
@@ -205,7 +211,7 @@ func (l *pushLoad) measure(ctx context.Context, r *PushRound, first, rounds int)
 			return err
 		}
 	}
-	after, err := l.server.Usage(ctx)
+	after, _, err := l.server.UsageOfAll(ctx)
 	r.CPU, r.Fsyncs = loadtest.Micros(after.CPU-before.CPU)/float64(rounds*users), float64(after.Fsyncs-before.Fsyncs)/float64(rounds*users)
 	return err
 }
@@ -221,6 +227,9 @@ func (r *PushReport) Figures(all *result.Figures) {
 		all.Row(row, result.CPU("cpu_"+name, "CPU per recipient", of.CPU).AsHeadline("CPU: "+row), result.Cost("fsyncs_"+name, "fsyncs", of.Fsyncs, result.Things))
 	}
 	all.Row("pushes", result.Count("pushes", "", r.Pushes))
+	if r.BusiestNode < r.Pushes {
+		all.Row("pushes", result.Count("node_pushes", "by the busiest node", r.BusiestNode))
+	}
 	round("without_token", "no push token", r.Without)
 	round("first_push", "first push", r.First)
 	round("later_push", "subsequent pushes", r.Later)
