@@ -124,7 +124,8 @@ func (l *load) connect() simclient.Step {
 
 // openDirect is the step that opens the conversation of a pair.
 var openDirect = simclient.Step{
-	Once: true,
+	Once:    true,
+	Retries: 3, // Its asks can time out while many replica sets ramp up on one machine.
 	Frame: func(p *simclient.User, id uint32) ([]byte, error) {
 		other := p.Conversation().Users[1-p.Member()]
 		return p.Codec().Call(id, "Directs.Open", &pb.OpenDirectRequest{UserId: other.Name})

@@ -1,6 +1,7 @@
 package simclient
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -137,6 +138,8 @@ type Step struct {
 	Fine uint32
 	// Once skips the step on reconnects.
 	Once bool
+	// Retries is how often the step is repeated after a retryable error.
+	Retries int
 }
 
 // User is a conversation member with one connection. It sends a handshake, then the commands of its
@@ -333,11 +336,19 @@ func (u *User) Replied(id uint32, data []byte) error {
 
 // Refused implements Handler.
 func (u *User) Refused(id, code uint32, sentence []byte) error {
-	if int(id) == u.answered+1 && u.answered < len(u.Script) && code != 0 && code == u.Script[u.answered].Fine {
-		u.answered++
-		return u.step()
+	err := refused(id, code, sentence)
+	if int(id) != u.answered+1 || u.answered == len(u.Script) {
+		return err
 	}
-	return refused(id, code, sentence)
+	switch step := &u.Script[u.answered]; {
+	case code != 0 && code == step.Fine:
+		u.answered++
+	case step.Retries > 0 && errors.Is(err, ErrTryAgain):
+		step.Retries--
+	default:
+		return err
+	}
+	return u.step()
 }
 
 // Acked implements Handler.
