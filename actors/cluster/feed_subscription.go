@@ -87,7 +87,7 @@ func (s *subscription) publish(index uint64, e *entry) {
 		events := s.filter(e.results.Calls[i].Events)
 		if own := encoded.Router == s.gateway.id; own || events != nil {
 			outcomes = append(outcomes, gatewayOutcome(encoded, own, events))
-			urgent = urgent || own || slices.ContainsFunc(events, hasRecipients)
+			urgent = urgent || own || slices.ContainsFunc(events, s.isUrgent)
 		}
 	}
 	s.refreshTenants()
@@ -100,13 +100,17 @@ func (s *subscription) publish(index uint64, e *entry) {
 	switch {
 	case urgent, s.sets != nil:
 		s.sendCommit()
+	case s.gateway.isNode && s.unsent == nil: // The next heartbeat carries the progress.
 	case !s.progressDue:
 		s.progressDue = true
 		time.AfterFunc(progressDelay, s.sendProgress)
 	}
 }
 
-func hasRecipients(e *entity.Event) bool { return e.Audience.Users != nil || e.Audience.Subscribers }
+// isUrgent reports whether a filtered event has recipients, or ends a device's access to a node's HTTP API.
+func (s *subscription) isUrgent(e *entity.Event) bool {
+	return e.Audience.Users != nil || e.Audience.Subscribers || s.gateway.isNode && s.Sessions.SignedOutDevices(e) != nil
+}
 
 func (s *subscription) sendProgress() {
 	s.mu.Lock()

@@ -99,7 +99,7 @@ func (g *group) runEntities(t *term) (err error) {
 	g.attach(ctx, g.member.Status().Applied.Index, r)
 	g.standalone.Store(nil)
 	g.updateHeartbeat()
-	g.sendGatewayHeartbeats() // Shortens a failover by up to heartbeatInterval.
+	g.sendGatewayHeartbeats(true) // Shortens a failover by up to heartbeatInterval.
 	var following sync.WaitGroup
 	following.Go(t.followTenants)
 	t.manageMembers()

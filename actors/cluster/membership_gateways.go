@@ -153,14 +153,21 @@ func (g *group) dropSilentGateways() {
 	}
 }
 
-func (g *group) sendGatewayHeartbeats() {
+// sendGatewayHeartbeats sends a heartbeat on each feed. Unless toAll is set, it skips the nodes of other sets that
+// have not subscribed here, whose streams grow with the square of the cluster's size.
+func (g *group) sendGatewayHeartbeats(toAll bool) {
 	gateways := g.gateways.all()
 	if len(gateways) == 0 {
 		return
 	}
-	heartbeat := g.gatewayHeartbeat()
+	heartbeat, subscribed := g.gatewayHeartbeat(), map[*gatewayPeer]bool{}
+	for _, s := range g.feeds.all() {
+		if subscribed[s.gateway] = true; s.gateway.isNode {
+			s.sendProgress()
+		}
+	}
 	for _, p := range gateways {
-		if f := p.feed.Load(); f != nil {
+		if f := p.feed.Load(); f != nil && (toAll || !p.isNode || subscribed[p]) {
 			f.out.put(heartbeat)
 		}
 	}

@@ -72,6 +72,9 @@ type receivedHeartbeat struct {
 
 const (
 	heartbeatInterval = 250 * time.Millisecond
+	// otherSetHeartbeatInterval is how often a node reports to the nodes of other replica sets, which only
+	// keep its presence and their logs for it.
+	otherSetHeartbeatInterval = time.Second
 	// livenessTimeout is how long a peer is considered alive after its last heartbeat.
 	livenessTimeout = 2 * time.Second
 	// downTimeout is how long a peer may be silent before its users are marked offline. A node without
@@ -101,7 +104,7 @@ func (g *group) alive(id uint64) bool { return g.heartbeatOf(id) != nil }
 
 // runHeartbeats sends heartbeats, checks peers and leader contact, and compacts the log until ctx is done.
 func (g *group) runHeartbeats(ctx context.Context) {
-	for trimmed := time.Now(); sleep(ctx, heartbeatInterval); {
+	for round, trimmed := 0, time.Now(); sleep(ctx, heartbeatInterval); round++ {
 		g.updateHeartbeat()
 		for _, p := range *g.peers.Load() {
 			if p.gossip.put(g.heartbeatFor(p)); p.silence() > downTimeout {
@@ -109,7 +112,7 @@ func (g *group) runHeartbeats(ctx context.Context) {
 			}
 		}
 		g.dropSilentGateways()
-		g.sendGatewayHeartbeats()
+		g.sendGatewayHeartbeats(round%2 == 0)
 		g.lowDisks.Store(g.quorumLacksSpace())
 		if g.begun.Load() {
 			g.checkLeaderContact()

@@ -67,6 +67,9 @@ const checkInterval = 100 * time.Millisecond
 // run keeps the client connected until ctx is done.
 func (c *setClient) run(ctx context.Context) {
 	checks, heartbeats := time.NewTicker(checkInterval), time.NewTicker(heartbeatInterval)
+	if c.node != nil {
+		heartbeats.Reset(otherSetHeartbeatInterval)
+	}
 	defer checks.Stop()
 	defer heartbeats.Stop()
 	defer c.gate.release(true, failUnreachable)

@@ -14,8 +14,9 @@ import (
 func (g *group) newSetRouter() *setRouter {
 	s := &setRouter{
 		ctx: g.ctx, spawn: g.spawn, transport: g.transport, seeds: slices.DeleteFunc(slices.Clone(g.Settings.Join), nodeInvitation.matches),
-		registry: g.Registry, sessions: g.Sessions, log: g.Log, node: g, ownHeartbeat: g.heartbeatNow,
-		policyOf: func(t entity.Tenant) *policy.Policy { return g.Policy(t) },
+		registry: g.Registry, sessions: g.Sessions, log: g.Log, node: g,
+		ownHeartbeat: func() *Heartbeat { return &Heartbeat{Contract: entity.Contract} },
+		policyOf:     func(t entity.Tenant) *policy.Policy { return g.Policy(t) },
 	}
 	s.routeAllTo(ownSet{g})
 	return s
