@@ -39,7 +39,9 @@ func (c *setClient) checkFeed() (works bool) {
 	switch f.index = index; {
 	case f.link == nil:
 	case advances && f.link.responds(feedTimeout):
-		f.deadline = time.Now().Add(feedTimeout)
+		if f.deadline = time.Now().Add(feedTimeout); c.node != nil { // A node's feed may advance only with each heartbeat.
+			f.deadline = f.deadline.Add(feedTimeout)
+		}
 	case time.Now().After(f.deadline) && slices.ContainsFunc(others, func(l *nodeLink) bool { return l.responds(feedTimeout) }):
 		f.link.stalledAt = time.Now() // If no node responds, the client itself is overloaded, and a switch would add work.
 	}

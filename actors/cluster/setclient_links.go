@@ -140,11 +140,16 @@ func (c *setClient) maintainLink(ctx context.Context, l *nodeLink) {
 		if errors.Is(err, errFeedCannotResume) {
 			c.skipMissedEvents()
 		}
-		if ctx.Err() == nil && !errors.Is(err, errWrongSet) && (err.Error() != logged || time.Since(began) > 2*downTimeout) {
+		if ctx.Err() == nil && !isNormalInSplit(err) && (err.Error() != logged || time.Since(began) > 2*downTimeout) {
 			logged = err.Error()
 			c.log.Warn("no connection to a node", "address", l.addr, "error", err)
 		}
 	})
+}
+
+// isNormalInSplit reports whether a link can fail with err because its node, or this one, has changed sets.
+func isNormalInSplit(err error) bool {
+	return errors.Is(err, errWrongSet) || errors.Is(err, errStreamClosed) || errors.Is(err, errPeerAddressReused)
 }
 
 // runLink runs one Feed stream until it fails, or the node is silent for downTimeout.
