@@ -330,8 +330,8 @@ func requestJoin(ctx context.Context, l *transport, addrs []string, a *clusterpb
 				return given, nil
 			}
 			switch code := entity.Public(last).Code; {
-			case errors.Is(last, errNodeInOtherSet) && time.Since(began) <= nameConflictTimeout:
-				founds = false // Another address may belong to the right set.
+			case errors.Is(last, errNodeInOtherSet) && len(a.Secret) == 0 && time.Since(began) <= nameConflictTimeout:
+				founds = false // Unlike an invitation, a list of addresses can span several sets.
 			case errors.Is(last, errWrongKey), errors.Is(last, errStorageFormatMismatch), isRemote(last) && !code.Temporary() && code != entity.Unknown,
 				code == entity.Exhausted && time.Since(began) > nameConflictTimeout:
 				return nil, fmt.Errorf("join the cluster at %s: %w", addr, last)
