@@ -97,7 +97,7 @@ var (
 	errLeaderReplyUnreadable = entity.DefineError(entity.Unknown, "leader_reply_unreadable",
 		"the request took effect, but this server cannot decode the leader's response")
 	errNoLeader = entity.DefineError(entity.Overloaded, "no_leader",
-		"the cluster has no leader; check kith cluster status")
+		"the cluster has no leader for some or all of its shards; check kith cluster status")
 	errNotACluster = entity.DefineError(entity.Conflict, "not_a_cluster",
 		"this is a single server; run kith cluster invite to make it the first node of a cluster")
 	errLeaderChanged = entity.DefineError(entity.Unknown, "leader_changed",

@@ -54,7 +54,7 @@ type group struct {
 	heartbeat  atomic.Pointer[Heartbeat]
 	comparison comparison
 	copies     atomic.Int64 // number of snapshots being sent
-	copied     atomic.Int64 // end of the last snapshot transfer, relative to started
+	retainedAt atomic.Int64 // time of the last retainLog, relative to started
 
 	localSeats presenceSet // this node's room occupants
 	gateways   gatewayPeers
@@ -183,6 +183,9 @@ func (g *group) startMember(found func(addr string) error) (err error) {
 	g.machine.db, g.machine.id, g.machine.router, g.machine.applied = g.DB, g.identity.ID, g.router.id, g.applied
 	g.machine.signOuts.signedOut = g.Sessions.SignedOutDevices
 	g.machine.membership.Store(r)
+	if r.Sets != nil { // Sessions outlast an outage of this set, so their feeds must be able to resume.
+		g.retainLog()
+	}
 	g.peers.Store(&map[uint64]*peer{})
 	g.ctx, g.cancel = context.WithCancel(context.Background())
 	g.member, err = raft.Start(raft.Config{

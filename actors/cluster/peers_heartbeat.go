@@ -117,7 +117,7 @@ func (g *group) runHeartbeats(ctx context.Context) {
 		if g.begun.Load() {
 			g.checkLeaderContact()
 		}
-		if time.Since(trimmed) >= trimInterval && !g.copying() && g.machine.membership.Load().Split == nil {
+		if time.Since(trimmed) >= trimInterval && !g.retainsLog() && g.machine.membership.Load().Split == nil {
 			trimmed = time.Now()
 			retained := max(g.Settings.KeptLogBytes, int64(g.heartbeat.Load().Load.StoreBytes/storeBytesPerLogByte))
 			g.member.Trim(max(g.appliedByAll(), g.entries.TrimIndex(retained)))

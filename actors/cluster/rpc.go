@@ -53,7 +53,7 @@ func atLeader[Req, Resp any](n *Node, name string, do func(Req) (Resp, error)) f
 				return a, err
 			}
 			if leader := g.peer(g.member.Status().Leader); leader != nil && leader.alive() {
-				if err = g.invoke(leader.ctx, leader, name, q, &a); !errors.Is(err, errNoLeader) {
+				if err = g.invoke(g.ctx, leader, name, q, &a); !errors.Is(err, errNoLeader) {
 					return a, err
 				}
 			}

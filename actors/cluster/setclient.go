@@ -36,7 +36,7 @@ type setClient struct {
 	feed      clientFeed
 	publisher publisher
 	seats     presenceSet // the room occupants of the whole cluster; only on a gateway
-	skips     bool        // no session needs the missed events, so a new feed starts at the end of the log
+	skips     bool        // a new feed starts at the end of the log, and then disconnects any sessions
 }
 
 // The states of a setClient.

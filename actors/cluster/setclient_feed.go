@@ -85,15 +85,11 @@ func (c *setClient) resumeIndex() uint64 {
 }
 
 // skipMissedEvents is called if a node cannot resume the feed. Once the client is isolated, no other node has
-// resumed it either. Any session may then have missed events, so all must reconnect.
+// resumed it either.
 func (c *setClient) skipMissedEvents() {
 	c.publishMu.Lock()
 	defer c.publishMu.Unlock()
-	if c.state.Load() == clientIsolated && !c.skips {
-		c.skips = true
-		c.log.Error("missed events of a replica set; disconnecting clients", "set", c.set)
-		c.sessions.DisconnectUsers(entity.AllShards)
-	}
+	c.skips = c.state.Load() == clientIsolated
 }
 
 // linkClosed ends the subscription on a link whose stream has ended.
@@ -143,6 +139,10 @@ func (c *setClient) handleFeedMessage(m *clusterpb.Message) error {
 		e := &entry{membership: sets}
 		if err := e.decodeOutcomes(m.Commit.Outcomes, c.registry, c.router.id); err != nil {
 			return err
+		}
+		if c.feed.skipped && !c.feed.live && c.state.Load() == clientIsolated {
+			c.log.Warn("missed events of a replica set; all clients must reconnect", "set", c.set)
+			c.sessions.DisconnectUsers(entity.AllShards)
 		}
 		e.results.Revision = m.Commit.Revision
 		c.publisher.take(publishJob{index: m.Commit.Index, entry: e})

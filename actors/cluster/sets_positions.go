@@ -44,6 +44,9 @@ type loginLogs struct {
 // InitialPositions implements session.Backend. The user's set lists their conversations, and then each other
 // set adds the positions in its own. That read follows the user's presence on the set's feed, so no event
 // falls between a position and the live events.
+//
+// The logs of an unavailable set are omitted, like those beyond the channel limit, so that the user can still
+// use their other conversations.
 func (s *setRouter) InitialPositions(viewer entity.Caller, gone func() bool, heard map[entity.Ref]uint64, done func(entity.InitialPositions)) {
 	t, parts := s.table.Load(), map[setBackend]*loginLogs{}
 	partOf := func(ref entity.Ref) *loginLogs {
@@ -69,6 +72,10 @@ func (s *setRouter) InitialPositions(viewer entity.Caller, gone func() bool, hea
 			return
 		}
 		scatterGather(parts, func(b setBackend, part *loginLogs, done func(entity.InitialPositions)) {
+			if c, ok := b.(*setClient); ok && c.state.Load() == clientIsolated {
+				done(entity.InitialPositions{More: true})
+				return
+			}
 			b.subscribedPositions(viewer, gone, part.subscriptions, part.heard, done)
 		}, func(results map[setBackend]entity.InitialPositions) {
 			for _, r := range results {

@@ -33,7 +33,7 @@ func (s service) Snapshot(req *clusterpb.SnapshotRequest, stream clusterpb.Clust
 	return g.sendChunks(stream.Send, func(w chunkWriter) error {
 		g.copies.Add(1)
 		defer g.copies.Add(-1)
-		defer func() { g.copied.Store(int64(time.Since(g.started))) }()
+		defer g.retainLog()
 		dir := filepath.Join(g.Folders.own("copies"), strconv.FormatUint(newID(), 36))
 		err := os.MkdirAll(filepath.Dir(dir), 0o700)
 		if err == nil {
@@ -46,8 +46,11 @@ func (s service) Snapshot(req *clusterpb.SnapshotRequest, stream clusterpb.Clust
 	})
 }
 
-func (g *group) copying() bool {
-	last := time.Duration(g.copied.Load())
+// retainLog pauses log compaction for logRetentionAfterSnapshot.
+func (g *group) retainLog() { g.retainedAt.Store(int64(time.Since(g.started))) }
+
+func (g *group) retainsLog() bool {
+	last := time.Duration(g.retainedAt.Load())
 	return g.copies.Load() > 0 || last != 0 && time.Since(g.started)-last < logRetentionAfterSnapshot
 }
 

@@ -166,7 +166,7 @@ func (t *term) commitRequestedSplit() {
 
 // splitApplied is called on every node of both sets when it has applied a split's entry.
 func (g *group) splitApplied(before, after entity.ShardRange) {
-	g.copied.Store(int64(time.Since(g.started))) // Retains the log for the feeds that start at this entry.
+	g.retainLog() // New feeds start at this entry.
 	if before.First == after.First {
 		return
 	}

@@ -143,9 +143,12 @@ func TestSets_OthersContinueWhileOneIsDown(t *testing.T) {
 	stop := annPhone.sendNumbered(t, id)
 	awaitProgress(t, a)
 	bobPhone.wantNumbered(t, a, stop())
+	danLaptop := g.connect(t, dan, "laptop") // One of his chats is unavailable.
+	must(t, danLaptop.Call(t.Context(), "Devices.List", &pb.ListDevicesRequest{}, &pb.ListDevicesResponse{}))
 	err := danPhone.Call(t.Context(), "Dialogs.List", &pb.ListDialogsRequest{}, &pb.ListDialogsResponse{})
 	servertest.WantError(t, "a list that needs the other set", err, "overloaded")
 
 	b.restart(t).awaitReady(t).SendText(t, cat, remoteID, "0")
 	danPhone.wantNumbered(t, a, 1)
+	danLaptop.wantNumbered(t, a, 1)
 }
