@@ -21,7 +21,7 @@ var secret = strings.Repeat("s", minSecretBytes)
 func clientOf(t *testing.T, serve http.HandlerFunc) Client {
 	server := httptest.NewServer(serve)
 	t.Cleanup(server.Close)
-	return Client{Config{strings.Replace(server.URL, "http", "ws", 1), "key", secret, 32}, server.Client().Transport}
+	return Client{Config: Config{strings.Replace(server.URL, "http", "ws", 1), "key", secret, 32}, Transport: server.Client().Transport}
 }
 
 func TestToken_GrantsOneRoomBriefly(t *testing.T) {
