@@ -10,15 +10,18 @@ import (
 )
 
 // A remote scan starts with a small page, because most scans stop early. Later pages are larger.
-const firstPageRows, pageGrowth, maxPageRows, maxPageBytes = 4, 8, 4096, 1 << 20
+const firstPageRows, pageGrowth, maxPageRows, maxPageBytes = 32, 8, 4096, 1 << 20
+
+// maxCachedPages limits the pages that a view has read ahead. It covers the tables of a typical entity.
+const maxCachedPages = 32
 
 // ClusterView returns a view of the rows of all replica sets, for exports and operator tools. The node's own
-// shards and its node rows come from one snapshot. Every read of another shard is a request that sees that
-// set's latest writes, and fails if the set is unavailable.
+// shards and its node rows come from one snapshot. Other shards are read remotely, at different instants after
+// this call, and a read fails if their set is unavailable. The view is not safe for concurrent use.
 func (n *Node) ClusterView() entity.Snapshot {
 	local := n.DB.Snapshot()
 	if o := n.Ownership(); o.Map != 0 {
-		return clusterView{local, o, n.group.Load().sets}
+		return &clusterView{Snapshot: local, Ownership: o, sets: n.group.Load().sets}
 	}
 	return local
 }
@@ -26,11 +29,18 @@ func (n *Node) ClusterView() entity.Snapshot {
 type clusterView struct {
 	entity.Snapshot
 	host.Ownership
-	sets *setRouter
+	sets   *setRouter
+	cached []rowPage // at most maxCachedPages
+}
+
+// A rowPage holds all rows with keys in [lower, upper).
+type rowPage struct {
+	lower, upper []byte
+	rows         []entity.Write
 }
 
 // Get implements entity.Reader.
-func (v clusterView) Get(key []byte) ([]byte, bool, error) { return getByScan(v, key) }
+func (v *clusterView) Get(key []byte) ([]byte, bool, error) { return getByScan(v, key) }
 
 func getByScan(rows entity.Reader, key []byte) (val []byte, ok bool, err error) {
 	err = rows.Scan(key, append(slices.Clip(key), 0), false, func(_, found []byte) bool {
@@ -41,13 +51,48 @@ func getByScan(rows entity.Reader, key []byte) (val []byte, ok bool, err error) 
 }
 
 // Scan implements entity.Reader.
-func (v clusterView) Scan(lower, upper []byte, reverse bool, yield func(key, val []byte) bool) error {
+func (v *clusterView) Scan(lower, upper []byte, reverse bool, yield func(key, val []byte) bool) error {
 	return scanBySet(v.Map, lower, upper, reverse, yield, func(shards entity.ShardRange, from, to []byte, visit rowVisitor) error {
 		if shards.First == nodeShard || shards.First == v.Set {
 			return v.Snapshot.Scan(from, to, reverse, visit)
 		}
-		return v.scanRemote(shards, from, to, reverse, visit)
+		if reverse {
+			return v.scanRemote(shards, from, to, true, visit)
+		}
+		page, err := v.readAhead(shards, from)
+		for _, row := range page.rows {
+			if bytes.Compare(row.Key, from) >= 0 && (bytes.Compare(row.Key, to) >= 0 || !visit(row.Key, row.Val)) {
+				return nil
+			}
+		}
+		if err != nil || bytes.Compare(to, page.upper) <= 0 {
+			return err
+		}
+		return v.scanRemote(shards, page.upper, to, false, visit)
 	})
+}
+
+// readAhead returns a page that covers key. An export scans over a hundred adjacent tables, most of them
+// empty, and would otherwise make a round trip for each.
+func (v *clusterView) readAhead(shards entity.ShardRange, key []byte) (rowPage, error) {
+	for _, p := range v.cached {
+		if bytes.Compare(p.lower, key) <= 0 && bytes.Compare(key, p.upper) < 0 {
+			return p, nil
+		}
+	}
+	_, end := shards.Keys()
+	p := rowPage{lower: bytes.Clone(key), upper: end}
+	err := v.scanRemote(shards, key, end, false, func(key, val []byte) bool {
+		if p.rows = append(p.rows, entity.Write{Key: key, Val: val}); len(p.rows) == firstPageRows {
+			p.upper = append(slices.Clip(key), 0)
+		}
+		return len(p.rows) < firstPageRows
+	})
+	if err != nil {
+		return rowPage{}, err
+	}
+	v.cached = append(v.cached[max(0, len(v.cached)+1-maxCachedPages):], p)
+	return p, nil
 }
 
 type rowVisitor = func(key, val []byte) bool
@@ -78,7 +123,7 @@ func scanBySet(sets entity.ShardMap, lower, upper []byte, reverse bool, yield ro
 	return err
 }
 
-func (v clusterView) scanRemote(shards entity.ShardRange, lower, upper []byte, reverse bool, yield func(key, val []byte) bool) error {
+func (v *clusterView) scanRemote(shards entity.ShardRange, lower, upper []byte, reverse bool, yield func(key, val []byte) bool) error {
 	c := v.sets.clientOf(shards.First)
 	if c == nil {
 		return host.ErrShardMoved

@@ -23,11 +23,11 @@ func TestSetsServices_WorkAcrossSets(t *testing.T) {
 	if !a.ownsUser("ann") {
 		s = twoSets{b, a}
 	}
+	t.Run("export", s.testExport)
 	t.Run("inline bot", s.testInlineBot)
 	t.Run("bot webhook", s.testBotWebhook)
 	t.Run("call", s.testCall)
 	t.Run("case", s.testCase)
-	t.Run("export", s.testExport)
 	t.Run("push", s.testPush)
 	t.Run("console", s.testConsole)
 }

@@ -1,10 +1,15 @@
 package server_test
 
 import (
+	"bytes"
 	"encoding/binary"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
+	"log/slog"
+	"slices"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -151,4 +156,69 @@ func TestSets_OthersContinueWhileOneIsDown(t *testing.T) {
 	b.restart(t).awaitReady(t).SendText(t, cat, remoteID, "0")
 	danPhone.wantNumbered(t, a, 1)
 	danLaptop.wantNumbered(t, a, 1)
+}
+
+// logHook is a log's writer that calls do for each line with the given text.
+type logHook struct {
+	text string
+	do   func()
+}
+
+func (h logHook) Write(line []byte) (int, error) {
+	if bytes.Contains(line, []byte(h.text)) {
+		h.do()
+	}
+	return len(line), nil
+}
+
+func TestSplit_AbsentLearnerFetchesNewSet(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs six nodes")
+	}
+	t.Parallel()
+	var absent atomic.Pointer[testServer]
+	log := slog.New(slog.NewTextHandler(logHook{"splitting the replica set", func() { absent.Load().Close(t) }}, nil))
+	first, err := servertest.StartWithLog(t, servertest.Config(t, t.TempDir(), "cluster.name=a"), log)
+	must(t, err)
+	a := &testServer{first}
+	a.addTwoNodes(t)
+	d, e, f := a.addLearner(t, "d"), a.addLearner(t, "e"), a.addLearner(t, "f")
+	absent.Store(f)
+	a.makeLeader(t)
+	a.splitOnto(t, d, e, f)
+	id, ann, _ := a.openDirectIn(t, 32, 0, 0)
+	a.SendText(t, ann, id, "while f is away")
+
+	if f = f.restart(t); !errors.Is(f.awaitFailure(t), cluster.ErrBehind) {
+		t.Fatal("f did not ask for a snapshot")
+	}
+	if f = f.restart(t).awaitReady(t); f.Host.Owned() != d.Host.Owned() {
+		t.Errorf("f owns %v, want %v", f.Host.Owned(), d.Host.Owned())
+	}
+	f.wantOnlyOwnRows(t)
+	f.makeLeader(t)
+}
+
+func TestClusterView_MatchesOwnersStore(t *testing.T) {
+	t.Parallel()
+	a, b := startTwoSets(t)
+	id, ann, _ := b.openDirectIn(t, 32, 32, 32)
+	for i := range 50 {
+		b.SendText(t, ann, id, fmt.Sprint(i))
+	}
+	scan := func(rows entity.Reader, lower, upper []byte, reverse bool) (keys [][]byte) {
+		must(t, rows.Scan(lower, upper, reverse, func(key, _ []byte) bool { keys = append(keys, bytes.Clone(key)); return true }))
+		return keys
+	}
+	lower, upper := b.Host.Owned().Keys()
+	keys := slices.DeleteFunc(scan(b.DB, lower, upper, false), func(key []byte) bool { return fmt.Sprint(entity.RefOfKey(key).ID) != id.String() })
+	view := a.Host.ClusterView()
+	defer view.Close()
+	for _, r := range [][2]int{{10, 12}, {11, 42}, {42, 43}, {0, 49}, {5, 5}} { // These are events, which do not change.
+		for _, reverse := range []bool{false, true} {
+			if got, want := scan(view, keys[r[0]], keys[r[1]], reverse), scan(b.DB, keys[r[0]], keys[r[1]], reverse); !slices.EqualFunc(got, want, bytes.Equal) {
+				t.Errorf("rows %v (reverse: %v) = %x, want %x", r, reverse, got, want)
+			}
+		}
+	}
 }
