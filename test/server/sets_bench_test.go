@@ -1,6 +1,7 @@
 package server_test
 
 import (
+	"crypto/rand"
 	"fmt"
 	"runtime"
 	"testing"
@@ -34,7 +35,7 @@ func joinTribes(b *testing.B, s *servertest.Server, count int) {
 			ID uint64 `json:"conversation_id"`
 		}
 		owner := fmt.Sprint("user", i)
-		s.MustCall(b, owner, "Tribes.Create", `{"name":"Rowers","visibility":"PUBLIC"}`, &tribe)
+		s.MustCall(b, owner, "Tribes.Create", `{"name":"`+rand.Text()+`","visibility":"PUBLIC"}`, &tribe)
 		s.MustCall(b, "ann", "Groups.Join", fmt.Sprintf(`{"conversation_id":%d}`, tribe.ID), &struct{}{})
 		s.MustCall(b, owner, "Messages.Send", fmt.Sprintf(`{"conversation_id":%d,"content":{"text":{"text":"harbor walk"}}}`, tribe.ID), &struct{}{})
 	}
