@@ -119,7 +119,8 @@ func (c botChat) say(t *testing.T, words string) uint64 {
 }
 
 // botStartTimeout is longer than waitTimeout, because importing aiogram takes several seconds of CPU time.
-const botStartTimeout = 2 * time.Minute
+// It competes for that time with the load tests, which run in parallel.
+const botStartTimeout = 5 * time.Minute
 
 // awaitMenu waits until the bot's program has started and set its commands.
 func (c botChat) awaitMenu(t *testing.T) {
