@@ -18,16 +18,16 @@ func (n *Node) Checkpoint(ctx context.Context, dir, scratch string, requireSpace
 		}
 		return errSplitInProgress
 	}
-	cut, err := n.group.Load().takeCut(ctx)
+	snapshot, err := n.group.Load().takeGlobalSnapshot(ctx)
 	if err != nil {
 		return err
 	}
 	var parts []entity.StorePart
-	for _, shards := range cut.shards.Ranges() {
-		parts = append(parts, entity.StorePart{Rows: cut.sets[shards.First], Shards: shards})
+	for _, shards := range snapshot.shards.Ranges() {
+		parts = append(parts, entity.StorePart{Rows: snapshot.sets[shards.First], Shards: shards})
 	}
 	err = n.DB.BuildCheckpoint(ctx, dir, scratch, requireSpace, func(put func(entity.Write) error) error { return n.Registry.MergeStores(parts, put) })
-	return errors.Join(err, cut.Close())
+	return errors.Join(err, snapshot.Close())
 }
 
 // BackupsInOtherSets returns the time of the last backup by any running node of another replica set, and of

@@ -47,7 +47,7 @@ type group struct {
 	fileSync    atomic.Pointer[fileSync] // the latest file sync requested by this node
 	changeMu    sync.Mutex               // held by the leader while it changes the membership or the tenants
 
-	proposing sync.RWMutex // shared by proposals; a cut locks it to pause them
+	proposing sync.RWMutex // shared by proposals; a global snapshot locks it to pause them
 
 	peersMu    sync.Mutex // serializes updates to peers
 	peers      atomic.Pointer[map[uint64]*peer]

@@ -86,7 +86,7 @@ func (g *group) runEntities(t *term) (err error) {
 	if t.proposer = r; runner != nil {
 		runner.Replicate(r)
 	} else {
-		if runner, err = g.Lead(&tellLog{proposer: r, term: t, links: map[uint16]*tellLink{}}, g.commitFailed); err != nil {
+		if runner, err = g.Lead(&remoteTellSender{proposer: r, term: t, links: map[uint16]*tellLink{}}, g.commitFailed); err != nil {
 			return err
 		}
 		g.tellReceiver.Store(&tellReceiver{ctx: ctx, registry: g.Registry, run: runner.RunTell}) // OnLead may wait for tells in both directions.

@@ -75,15 +75,15 @@ type Node struct {
 
 	rpcs leaderRPCs
 
-	cuts   cutRPCs
-	leases sync.Map // from the ID of a cut to *leasedSnapshot
+	snapshots snapshotRPCs
+	leases    sync.Map // from the ID of a global snapshot to *leasedSnapshot
 }
 
 // New returns an idle Node. Call Open and then Begin to start it.
 func New(cfg Config, registry *entity.Registry, log *slog.Logger) *Node {
 	n := &Node{Config: cfg, Registry: registry, Log: log}
 	n.rpcs.register(n)
-	n.cuts.register(n)
+	n.snapshots.register(n)
 	return n
 }
 

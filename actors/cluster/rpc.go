@@ -211,7 +211,6 @@ type leaderRPCs struct {
 	clock         func(struct{}) ([]time.Duration, error)
 	budgetUsage   func(entity.Tenant) ([][]host.BudgetUsage, error)
 	pendingEvents func(pendingEventsRequest) ([][]entity.JournalEntry, error)
-	online        func(uint16, entity.Ref) (bool, error)
 }
 
 type pendingEventsRequest struct {
@@ -233,7 +232,6 @@ func (a *leaderRPCs) register(n *Node) {
 	a.replay = AtEachLeader(n, "replay", func(h *host.Host, _ struct{}) (int, error) { return h.ReplayDeadLetters() })
 	a.clock = AtEachLeader(n, "clock", func(h *host.Host, _ struct{}) (time.Duration, error) { return h.AcceptClock(), nil })
 	a.budgetUsage = AtEachLeader(n, "budgets", func(h *host.Host, t entity.Tenant) ([]host.BudgetUsage, error) { return h.BudgetUsage(t), nil })
-	a.online = AtOwner(n, "online", func(h *host.Host, user entity.Ref) (bool, error) { return h.Online(user), nil })
 	a.pendingEvents = AtEachLeader(n, "owed", func(h *host.Host, q pendingEventsRequest) ([]entity.JournalEntry, error) {
 		return h.PendingEvents(q.Consumer, q.Tenant, q.Hurry), nil
 	})
@@ -270,14 +268,6 @@ func (n *Node) BudgetUsage(t entity.Tenant) ([]host.BudgetUsage, error) {
 func (n *Node) PendingEvents(consumer string, tenant entity.Tenant, hurry bool) ([]entity.JournalEntry, error) {
 	sets, err := n.rpcs.pendingEvents(pendingEventsRequest{consumer, tenant, hurry})
 	return slices.Concat(sets...), err
-}
-
-// IsOnline reports whether a user is connected to any node or gateway. It asks the user's replica set.
-func (n *Node) IsOnline(user entity.Ref) (bool, error) {
-	if n.Owns(user) {
-		return n.Online(user), nil
-	}
-	return n.rpcs.online(user.Shard(), user)
 }
 
 // proposalError converts Raft's proposal errors to the client error errLeaderChanged.

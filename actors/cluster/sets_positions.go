@@ -35,8 +35,8 @@ func (s *setRouter) Positions(viewer entity.Caller, gone func() bool, refs []ent
 	})
 }
 
-// loginLogs holds the logs of one replica set that concern a connecting device.
-type loginLogs struct {
+// logsInSet holds the logs of one replica set that concern a connecting device.
+type logsInSet struct {
 	subscriptions []entity.Subscription
 	heard         map[entity.Ref]uint64
 }
@@ -48,11 +48,11 @@ type loginLogs struct {
 // The logs of an unavailable set are omitted, like those beyond the channel limit, so that the user can still
 // use their other conversations.
 func (s *setRouter) InitialPositions(viewer entity.Caller, gone func() bool, heard map[entity.Ref]uint64, done func(entity.InitialPositions)) {
-	t, parts := s.table.Load(), map[setBackend]*loginLogs{}
-	partOf := func(ref entity.Ref) *loginLogs {
+	t, parts := s.table.Load(), map[setBackend]*logsInSet{}
+	partOf := func(ref entity.Ref) *logsInSet {
 		b := t.backends[ref.Shard()]
 		if parts[b] == nil {
-			parts[b] = &loginLogs{heard: map[entity.Ref]uint64{}}
+			parts[b] = &logsInSet{heard: map[entity.Ref]uint64{}}
 		}
 		return parts[b]
 	}
@@ -71,7 +71,7 @@ func (s *setRouter) InitialPositions(viewer entity.Caller, gone func() bool, hea
 			done(w)
 			return
 		}
-		scatterGather(parts, func(b setBackend, part *loginLogs, done func(entity.InitialPositions)) {
+		scatterGather(parts, func(b setBackend, part *logsInSet, done func(entity.InitialPositions)) {
 			if c, ok := b.(*setClient); ok && c.state.Load() == clientIsolated {
 				done(entity.InitialPositions{More: true})
 				return

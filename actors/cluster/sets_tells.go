@@ -18,8 +18,8 @@ import (
 // maxQueuedTells limits the tells and results that wait for one stream. At the limit, all are retried later.
 const maxQueuedTells = 64 << 10
 
-// tellLog adds host.TellSender to a term's replicated log.
-type tellLog struct {
+// remoteTellSender adds host.TellSender to a term's replicated log.
+type remoteTellSender struct {
 	*proposer
 	term *term
 
@@ -28,7 +28,7 @@ type tellLog struct {
 }
 
 // SendTell implements host.TellSender.
-func (s *tellLog) SendTell(op host.TellOp, t *entity.Tell, done func(host.TellResult)) {
+func (s *remoteTellSender) SendTell(op host.TellOp, t *entity.Tell, done func(host.TellResult)) {
 	m := &clusterpb.Tell{Op: uint32(op), From: t.From.Proto(), To: t.Call.To.Proto(), Number: t.Number, Replayed: t.Replayed}
 	if op == host.DeliverTell {
 		m.Call, _ = t.Call.Marshal() // The request was already encoded for the outbox.

@@ -128,11 +128,21 @@ func (v *clusterView) scanRemote(shards entity.ShardRange, lower, upper []byte, 
 	if c == nil {
 		return host.ErrShardMoved
 	}
-	for limit := uint32(firstPageRows); ; limit = min(limit*pageGrowth, maxPageRows) {
-		req := &clusterpb.ReadRows{Shards: shardsToProto(shards), Lower: bytes.Clone(lower), Upper: bytes.Clone(upper), Reverse: reverse, Limit: limit}
+	return scanPages(lower, upper, reverse, yield, func(req *clusterpb.ReadRows) (*clusterpb.ReadResult, error) {
+		req.Shards = shardsToProto(shards)
 		done := make(chan *clusterpb.ReadResult, 1)
 		c.reads.start(&clusterpb.Read{Kind: &clusterpb.Read_Rows{Rows: req}}, func(r *clusterpb.ReadResult) { done <- r })
-		page := <-done
+		return <-done, nil
+	})
+}
+
+// scanPages implements a scan of another node's rows. fetch must return the result of readPage on that node.
+func scanPages(lower, upper []byte, reverse bool, yield rowVisitor, fetch func(*clusterpb.ReadRows) (*clusterpb.ReadResult, error)) error {
+	for limit := uint32(firstPageRows); ; limit = min(limit*pageGrowth, maxPageRows) {
+		page, err := fetch(&clusterpb.ReadRows{Lower: bytes.Clone(lower), Upper: bytes.Clone(upper), Reverse: reverse, Limit: limit})
+		if err != nil {
+			return err
+		}
 		if page.Error != nil {
 			return entity.ErrorFromProto(page.Error)
 		}
@@ -155,6 +165,10 @@ func (g *group) readRows(req *clusterpb.ReadRows) *clusterpb.ReadResult {
 	if g.Owned() != shardsFromProto(req.Shards) {
 		return &clusterpb.ReadResult{Error: host.ErrShardMoved.Proto()}
 	}
+	return readPage(view, req)
+}
+
+func readPage(view entity.Reader, req *clusterpb.ReadRows) *clusterpb.ReadResult {
 	var rows []entity.Write
 	size, full := 0, false
 	err := view.Scan(req.Lower, req.Upper, req.Reverse, func(key, val []byte) bool {

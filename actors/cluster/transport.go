@@ -19,7 +19,9 @@ import (
 	"google.golang.org/grpc/backoff"
 	"google.golang.org/grpc/connectivity"
 	"google.golang.org/grpc/credentials"
+	"google.golang.org/grpc/experimental"
 	"google.golang.org/grpc/keepalive"
+	"google.golang.org/grpc/mem"
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 
@@ -79,6 +81,11 @@ const (
 	// HTTP/2 flow control windows. A bulk stream's is small, because a slow download keeps it full.
 	streamWindowBytes, bulkWindowBytes, connWindowBytes = 1 << 20, 256 << 10, 16 << 20
 )
+
+// By default, gRPC clears a 1 MiB buffer for every message above 32 KiB, which most commits are under load.
+func init() {
+	experimental.SetDefaultBufferPool(mem.NewTieredBufferPool(256, 4<<10, 16<<10, 32<<10, 64<<10, 128<<10, 256<<10, 512<<10, 1<<20))
+}
 
 // The metadata keys with which a call identifies its sender and its intended receiver.
 const clusterField, fromField, toField, addrField = "kith-cluster", "kith-from", "kith-to", "kith-address"

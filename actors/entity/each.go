@@ -2,8 +2,8 @@ package entity
 
 import (
 	"fmt"
-	"iter"
 	"runtime/debug"
+	"slices"
 )
 
 // Each calls fn for every item, and returns the results in the order of items. The asks that the calls
@@ -89,16 +89,19 @@ func (v *View) interleave(n int, run func(i int)) {
 	q := v.query
 	outer := q.branch
 	defer func() { q.branch = outer }()
-	var waiting []func() (struct{}, bool)
+	var waiting []*coroutine
+	var c *coroutine // runs consecutive branches until one of them waits
 	for i := range n {
-		resume, stop := iter.Pull(func(yield func(struct{}) bool) {
-			defer recoverBranch()
+		if c == nil {
+			c = q.Coroutines.get()
+			defer q.Coroutines.put(c)
+		}
+		c.task = func(yield func(struct{}) bool) {
 			q.branch = branch{unlimited: outer.unlimited, yield: yield}
 			run(i)
-		})
-		if _, waits := resume(); waits {
-			defer stop()
-			waiting = append(waiting, resume)
+		}
+		if !c.resume() {
+			waiting, c = append(waiting, c), nil
 		}
 	}
 	q.branch = outer
@@ -108,13 +111,7 @@ func (v *View) interleave(n int, run func(i int)) {
 	for len(waiting) > 0 {
 		q.branch = outer
 		v.await()
-		unfinished := waiting[:0]
-		for _, resume := range waiting {
-			if _, waits := resume(); waits {
-				unfinished = append(unfinished, resume)
-			}
-		}
-		waiting = unfinished
+		waiting = slices.DeleteFunc(waiting, (*coroutine).resume)
 	}
 }
 

@@ -44,6 +44,8 @@ type Env struct {
 
 	// Watchdog, if set, is polled during a query, and can abort it by returning an error.
 	Watchdog interface{ Check() *Error }
+	// Coroutines runs the branches of a query that asks other stores.
+	Coroutines CoroutinePool
 
 	// Backlogged means that the caller has too many pending tells. A Step that sends a tell is then
 	// rejected.

@@ -6,6 +6,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"kith/actors/entity"
 )
 
 // A Reader runs a Replica in production, with a worker pool for queries and a goroutine for indexing.
@@ -31,6 +33,7 @@ func Open(cfg Config) (r *Reader, err error) {
 	ctx, cancel := context.WithCancel(context.Background())
 	r.stop, r.recoversPanics, r.queue.maxRunning = cancel, true, runtime.GOMAXPROCS(0) // Half of the pool.
 	r.replaceWorker = func() func() { return r.addWorker(ctx) }
+	r.coroutines = entity.NewCoroutinePool()
 	for range 2 * runtime.GOMAXPROCS(0) {
 		r.running.Go(func() { r.answer(ctx) })
 	}
@@ -48,6 +51,7 @@ func (r *Reader) Stop() {
 	r.Drain()
 	r.stop()
 	r.running.Wait()
+	r.coroutines.Close()
 }
 
 // Answering reports whether any query is in flight.

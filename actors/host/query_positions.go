@@ -33,7 +33,7 @@ func (r *Replica) InitialPositions(viewer entity.Caller, gone func() bool, heard
 // CallResult.TellsPending of the call that connected it.
 func (r *Replica) GatewayPositions(viewer entity.Caller, gone func() bool, heard map[entity.Ref]uint64, tellsPending bool, done func(entity.InitialPositions)) {
 	r.afterTells(viewer.Ref(), maxTellWaits, func(all bool) {
-		r.readPositions(viewer, gone, done, func(read *viewRead, pol *policy.Policy) entity.InitialPositions {
+		r.readPositions(viewer, gone, done, func(read *readContext, pol *policy.Policy) entity.InitialPositions {
 			return read.initialPositions(viewer, heard, pol, all && !tellsPending)
 		})
 	})
@@ -43,18 +43,18 @@ func (r *Replica) GatewayPositions(viewer entity.Caller, gone func() bool, heard
 // hold only this set's logs. The result has a position in the user's own log only to report an error.
 func (r *Replica) SubscribedPositions(viewer entity.Caller, gone func() bool, subscriptions []entity.Subscription, heard map[entity.Ref]uint64,
 	done func(entity.InitialPositions)) {
-	r.readPositions(viewer, gone, done, func(read *viewRead, pol *policy.Policy) (w entity.InitialPositions) {
-		read.addPositions(&w, viewer, subscriptions, heard, pol, false)
-		if slices.ContainsFunc(subscriptions, func(f entity.Subscription) bool { return !r.Owns(f.Ref) }) {
+	r.readPositions(viewer, gone, done, func(read *readContext, pol *policy.Policy) (w entity.InitialPositions) {
+		if slices.ContainsFunc(subscriptions, func(f entity.Subscription) bool { return !read.Owns(f.Ref) }) {
 			return failedPositions(viewer, ErrShardMoved)
 		}
+		read.addPositions(&w, viewer, subscriptions, heard, pol, false)
 		return w
 	})
 }
 
 // readPositions runs list in the pool, and passes its result to done.
 func (r *Replica) readPositions(viewer entity.Caller, gone func() bool, done func(entity.InitialPositions),
-	list func(*viewRead, *policy.Policy) entity.InitialPositions) {
+	list func(*readContext, *policy.Policy) entity.InitialPositions) {
 	pol := r.Policy(viewer.Tenant)
 	if pol == nil {
 		done(failedPositions(viewer, errTenantNotServed))
@@ -97,7 +97,7 @@ func (r *Replica) afterTells(ref entity.Ref, waits int, then func(all bool)) {
 
 // initialPositions implements InitialPositions. If sure is set, the user's membership list is current and
 // can be trusted. Otherwise, it checks membership in each conversation.
-func (v *viewRead) initialPositions(viewer entity.Caller, heard map[entity.Ref]uint64, pol *policy.Policy, sure bool) (w entity.InitialPositions) {
+func (v *readContext) initialPositions(viewer entity.Caller, heard map[entity.Ref]uint64, pol *policy.Policy, sure bool) (w entity.InitialPositions) {
 	w.Positions = append(w.Positions, v.position(viewer.Ref(), viewer, pol))
 	if w.Positions[0].Err != nil {
 		return w
@@ -118,7 +118,7 @@ func (v *viewRead) initialPositions(viewer entity.Caller, heard map[entity.Ref]u
 }
 
 // addPositions adds the positions in the most recently active subscriptions, and in the other logs in heard.
-func (v *viewRead) addPositions(w *entity.InitialPositions, viewer entity.Caller, all []entity.Subscription, heard map[entity.Ref]uint64, pol *policy.Policy, sure bool) {
+func (v *readContext) addPositions(w *entity.InitialPositions, viewer entity.Caller, all []entity.Subscription, heard map[entity.Ref]uint64, pol *policy.Policy, sure bool) {
 	latest := v.replica.latestLogs(all, heard, pol)
 	w.More = w.More || len(latest) > entity.MaxChannels.Of(pol)
 	w.Positions = slices.Grow(w.Positions, min(len(latest), entity.MaxChannels.Of(pol)))

@@ -7,9 +7,9 @@ import (
 	"kith/actors/policy"
 )
 
-// A viewRead is one use of the durable view, by a query or by a batch of asks. It implements entity.Stores,
+// A readContext is one use of the durable view, by a query or by a batch of asks. It implements entity.Stores,
 // where a store's number is its first shard.
-type viewRead struct {
+type readContext struct {
 	Ownership
 	replica  *Replica
 	registry *entity.Registry // reaches the other replica sets, if there are any
@@ -21,9 +21,9 @@ type viewRead struct {
 }
 
 // beginRead starts a read of view. The caller must call end, which closes the view.
-func (r *Replica) beginRead(view entity.Snapshot) *viewRead {
+func (r *Replica) beginRead(view entity.Snapshot) *readContext {
 	now := r.Clock.Elapsed()
-	read := &viewRead{
+	read := &readContext{
 		Ownership: r.Ownership(), replica: r, registry: r.Registry, view: view,
 		store: meteredReader{Reader: view}, index: lazyIndex{of: r}, watchdog: watchdog{replica: r, began: now}, deadline: now + maxQueryTime,
 	}
@@ -33,17 +33,17 @@ func (r *Replica) beginRead(view entity.Snapshot) *viewRead {
 	return read
 }
 
-func (v *viewRead) end() {
+func (v *readContext) end() {
 	v.index.close()
 	v.watchdog.end()
 	v.replica.closeView(v.view)
 }
 
-func (v *viewRead) env(pol *policy.Policy) entity.Env {
+func (v *readContext) env(pol *policy.Policy) entity.Env {
 	r := v.replica
 	env := entity.Env{
 		Now: r.Now(), SystemTime: r.Clock.Now(), Policy: pol, Online: r.Online, Rooms: r.Rooms,
-		LastWrite: r.lastWrites.last, Incarnation: r.Storage.Incarnation(), Watchdog: &v.watchdog,
+		LastWrite: r.lastWrites.last, Incarnation: r.Storage.Incarnation(), Watchdog: &v.watchdog, Coroutines: r.coroutines,
 	}
 	if r.indexer != nil {
 		env.Index = &v.index
@@ -52,12 +52,12 @@ func (v *viewRead) env(pol *policy.Policy) entity.Env {
 }
 
 // result returns an outcome with the cost of the read so far, including its cost on other sets.
-func (v *viewRead) result(out *entity.Outcome) entity.Result {
+func (v *readContext) result(out *entity.Outcome) entity.Result {
 	return entity.Result{Reply: out.Reply, Err: out.Err, Rows: v.store.rows, Bytes: v.store.bytes, Took: v.replica.Clock.Elapsed() - v.watchdog.began}
 }
 
 // position reads a viewer's position in a log.
-func (v *viewRead) position(ref entity.Ref, viewer entity.Caller, pol *policy.Policy) entity.Position {
+func (v *readContext) position(ref entity.Ref, viewer entity.Caller, pol *policy.Policy) entity.Position {
 	if !v.Owns(ref) {
 		return entity.Position{Ref: ref, Err: ErrShardMoved}
 	}
@@ -100,7 +100,7 @@ func (r *Replica) answerBatch(b AskBatch) ([]byte, entity.Result) {
 }
 
 // StoreOf implements entity.Stores.
-func (v *viewRead) StoreOf(shard uint16) int { return int(v.Map.RangeOf(shard).First) }
+func (v *readContext) StoreOf(shard uint16) int { return int(v.Map.RangeOf(shard).First) }
 
 type batchAnswer struct {
 	entity.Result
@@ -109,7 +109,7 @@ type batchAnswer struct {
 }
 
 // Exchange implements entity.Stores. It answers the own set's batch while the others are in flight.
-func (v *viewRead) Exchange(batches []*entity.Batch) error {
+func (v *readContext) Exchange(batches []*entity.Batch) error {
 	r, answers := v.replica, make(chan batchAnswer, len(batches))
 	began := r.Clock.Elapsed()
 	defer func() { v.watchdog.began += r.Clock.Elapsed() - began }() // The caller is charged for work, not for waiting.
@@ -131,7 +131,7 @@ func (v *viewRead) Exchange(batches []*entity.Batch) error {
 }
 
 // awaitAnswers receives as many answers as the channel can hold.
-func (v *viewRead) awaitAnswers(answers chan batchAnswer) error {
+func (v *readContext) awaitAnswers(answers chan batchAnswer) error {
 	var timeout <-chan time.Time
 	if len(answers) < cap(answers) {
 		resume := v.replica.replaceWorker()

@@ -25,6 +25,7 @@ type Replica struct {
 	// replaceWorker starts a temporary query worker, because the caller is about to wait for another set.
 	// resume ends it, and is nil if too many queries are waiting. It is set at startup.
 	replaceWorker func() (resume func())
+	coroutines    entity.CoroutinePool // set at startup
 
 	deletions       atomic.Pointer[Deletions]
 	registryVersion atomic.Uint64 // the last version of entity.TenantRegistry that readDeletions has read

@@ -238,7 +238,7 @@ func (o Operator) CheckFiles(req httpapi.FilesCheckRequest) (any, error) {
 // readObjects verifies or encrypts objects. This can take hours, so it avoids a snapshot, which would pin
 // deleted rows.
 func (n *Node) readObjects(req httpapi.FilesCheckRequest, done *files.CheckResult) error {
-	err := feature.Objects(n.Host.Registry, latestRows{n.Host}, func(o feature.Object) error {
+	err := feature.Objects(n.Host.Registry, unpinnedReader{n.Host}, func(o feature.Object) error {
 		switch {
 		case req.Encrypt && o.IsPlaintext() && o.Replace != nil && n.Tenants.Get(o.Tenant) != nil:
 			return n.Files.EncryptObject(o.Tenant, StoredObject(o), o.Replace, done)

@@ -65,18 +65,18 @@ func (n *Node) scanPlaintext(shard entity.Reader) (c fileCount, err error) {
 	return c, err
 }
 
-// latestRows reads all shards, and holds no snapshot between reads.
-type latestRows struct{ node *cluster.Node }
+// unpinnedReader reads all shards, and holds no snapshot between reads.
+type unpinnedReader struct{ node *cluster.Node }
 
 // Get implements entity.Reader.
-func (r latestRows) Get(key []byte) ([]byte, bool, error) {
+func (r unpinnedReader) Get(key []byte) ([]byte, bool, error) {
 	rows := r.node.ClusterView()
 	defer rows.Close() //nolint:errcheck // A view that was only read has no error.
 	return rows.Get(key)
 }
 
 // Scan implements entity.Reader.
-func (r latestRows) Scan(lower, upper []byte, reverse bool, yield func(key, val []byte) bool) error {
+func (r unpinnedReader) Scan(lower, upper []byte, reverse bool, yield func(key, val []byte) bool) error {
 	rows := r.node.ClusterView()
 	defer rows.Close() //nolint:errcheck // A view that was only read has no error.
 	return rows.Scan(lower, upper, reverse, yield)

@@ -29,27 +29,27 @@ func (n *Node) pushService() service {
 	}
 }
 
-// pushSets implements push.Sets.
+// pushSets implements push.SetRouter.
 type pushSets struct {
 	node     *cluster.Node
-	dispatch func(shard uint16, all []push.Due) (struct{}, error)
+	dispatch func(shard uint16, all []push.Recipient) (struct{}, error)
 }
 
 func (n *Node) newPushSets() pushSets {
-	return pushSets{n.Host, cluster.AtOwner(n.Host, "push", func(_ *host.Host, all []push.Due) (struct{}, error) {
+	return pushSets{n.Host, cluster.AtOwner(n.Host, "push", func(_ *host.Host, all []push.Recipient) (struct{}, error) {
 		n.push.Dispatch(all...)
 		return struct{}{}, nil
 	})}
 }
 
-// SetOf implements push.Sets.
+// SetOf implements push.SetRouter.
 func (s pushSets) SetOf(user entity.Ref) (set uint16, own bool) {
 	o := s.node.Ownership()
 	return o.Map.RangeOf(user.Shard()).First, o.Owns(user)
 }
 
-// Forward implements push.Sets.
-func (s pushSets) Forward(set uint16, all []push.Due) error {
+// Forward implements push.SetRouter.
+func (s pushSets) Forward(set uint16, all []push.Recipient) error {
 	_, err := s.dispatch(set, all)
 	return err
 }

@@ -17,7 +17,7 @@ func (n *Node) webhookService() service {
 				Registry: n.registry, Tenants: n.Tenants, Webhook: func(t *tenancy.Tenant) outbound.Webhook { return settingsOf(t).Webhook },
 				Version: Version, Log: n.Log, Metrics: n.Metrics, SignedAt: n.estimatedTime,
 				Callbacks: func(t *tenancy.Tenant) map[string]outbound.Callback { return settingsOf(t).Callbacks }, App: n.callbackApp,
-				Online: func(t entity.Tenant, id string) (bool, error) { return n.Host.IsOnline(entity.User(t, id)) },
+				Online: func(t entity.Tenant, id string) bool { return n.Host.Online(entity.User(t, id)) },
 			})
 			return err
 		},

@@ -39,10 +39,9 @@ func (c *Console) person(v *entity.View) *person {
 		return nil
 	}
 	profile, _ := user.Profiles.Get(v)
-	online, _ := c.Host.IsOnline(v.Self()) // If the user's set has just failed, show the user as offline.
 	return &person{
 		ID: account.UserId, Name: strings.TrimSpace(profile.GetFirstName() + " " + profile.GetLastName()), Username: profile.GetUsername(),
-		Online: online, Created: timeFromMillis(account.CreatedAt), Used: timeFromMillis(account.UsedAt), SuspendedFor: account.SuspendedFor,
+		Online: c.Host.Online(v.Self()), Created: timeFromMillis(account.CreatedAt), Used: timeFromMillis(account.UsedAt), SuspendedFor: account.SuspendedFor,
 	}
 }
 

@@ -43,7 +43,7 @@ type Deps struct {
 	Now      func() time.Time             // clock for request signatures
 	Log      *slog.Logger
 	Metrics  prometheus.Registerer
-	Sets     Sets // nil if there can be only one replica set
+	Sets     SetRouter // nil if there can be only one replica set
 }
 
 // A Node executes a Worker's entity calls. host.Host implements it.

@@ -106,9 +106,7 @@ func (w *Worker) deliverCallback(ctx context.Context, tq *tenantQueue, e *endpoi
 	}
 	var offline []string
 	for _, id := range shown.Recipients {
-		if online, err := w.config.Online(tq.number, id); err != nil {
-			return unreadable, fmt.Errorf("read a recipient's presence: %w", err)
-		} else if !online {
+		if !w.config.Online(tq.number, id) {
 			offline = append(offline, id)
 		}
 	}

@@ -6,22 +6,23 @@ import (
 	"fmt"
 	"slices"
 
+	"kith/actors/cluster/clusterpb"
 	"kith/actors/entity"
 )
 
-// maxCutAttempts limits the attempts to take a cut. Commits run for 2*maxCutPause between attempts.
-const maxCutAttempts = 40
+// maxSnapshotAttempts limits the attempts to take a global snapshot. Commits run for 2*maxSnapshotPause between attempts.
+const maxSnapshotAttempts = 40
 
-// A cutView reads each shard from its owner's snapshot, and the node rows from the first set's.
-type cutView struct {
+// A globalSnapshot reads each shard from its owner's snapshot, and the node rows from the first set's.
+type globalSnapshot struct {
 	shards entity.ShardMap
 	sets   map[uint16]setSnapshot // by set ID
 	stop   func()                 // stops renewing the leases
 }
 
-// A setSnapshot reads the whole store of one replica set, as of a cut.
+// A setSnapshot reads the whole store of one replica set, as of a global snapshot.
 type setSnapshot struct {
-	cutPart
+	snapshotPart
 	g  *group
 	id uint64
 }
@@ -32,7 +33,7 @@ func (n *Node) ConsistentView(ctx context.Context) (entity.Snapshot, error) {
 	if rows := n.wholeSnapshot(); rows != nil {
 		return rows, nil
 	}
-	return n.group.Load().takeCut(ctx)
+	return n.group.Load().takeGlobalSnapshot(ctx)
 }
 
 // wholeSnapshot returns a local snapshot, or nil if the node has only some shards.
@@ -45,27 +46,27 @@ func (n *Node) wholeSnapshot() entity.Snapshot {
 	return nil
 }
 
-func (g *group) takeCut(ctx context.Context) (*cutView, error) {
-	for range maxCutAttempts {
-		v, unchanged, err := g.tryCut(ctx)
+func (g *group) takeGlobalSnapshot(ctx context.Context) (*globalSnapshot, error) {
+	for range maxSnapshotAttempts {
+		v, unchanged, err := g.tryGlobalSnapshot(ctx)
 		if err == nil && unchanged {
 			return v, nil
 		}
 		if err = errors.Join(err, v.Close()); err != nil {
 			return nil, fmt.Errorf("take a snapshot of all replica sets: %w", err)
 		}
-		if !sleep(ctx, 2*maxCutPause) {
+		if !sleep(ctx, 2*maxSnapshotPause) {
 			return nil, ctx.Err()
 		}
 	}
-	return nil, fmt.Errorf("the replica sets did not all pause within %v; check kith cluster status for overloaded nodes", maxCutPause)
+	return nil, fmt.Errorf("the replica sets did not all pause within %v; check kith cluster status for overloaded nodes", maxSnapshotPause)
 }
 
-// tryCut runs both rounds once. The caller must close v, even after an error.
-func (g *group) tryCut(ctx context.Context) (v *cutView, unchanged bool, err error) {
+// tryGlobalSnapshot runs both rounds once. The caller must close v, even after an error.
+func (g *group) tryGlobalSnapshot(ctx context.Context) (v *globalSnapshot, unchanged bool, err error) {
 	ctx, stop := context.WithCancel(ctx)
-	v, id := &cutView{sets: map[uint16]setSnapshot{}, stop: stop}, newID()
-	parts, err := g.cuts.begin(id)
+	v, id := &globalSnapshot{sets: map[uint16]setSnapshot{}, stop: stop}, newID()
+	parts, err := g.snapshots.begin(id)
 	for _, p := range parts {
 		if p.Node != "" {
 			v.shards, v.sets[p.Shards.First] = v.shards.With(p.Shards), setSnapshot{p, g, id}
@@ -75,11 +76,11 @@ func (g *group) tryCut(ctx context.Context) (v *cutView, unchanged bool, err err
 	if err != nil || slices.ContainsFunc(v.shards.Ranges(), isMissing) { // This node may not know about a new set yet.
 		return v, false, err
 	}
-	confirmed, err := eachSet(v.shards.Ranges(), func(set uint16) (bool, error) { return g.cuts.confirm(ctx, v.sets[set].Node, id) })
+	confirmed, err := eachSet(v.shards.Ranges(), func(set uint16) (bool, error) { return g.snapshots.confirm(ctx, v.sets[set].Node, id) })
 	go func() { // Exits when v is closed.
-		for sleep(ctx, cutLease/4) {
+		for sleep(ctx, snapshotLease/4) {
 			for _, s := range v.sets {
-				_, _ = g.cuts.read(ctx, s.Node, cutRead{ID: id}) // A later read reports a lost snapshot.
+				_, _ = g.snapshots.read(ctx, s.Node, snapshotRead{id, &clusterpb.ReadRows{Limit: 1}}) // A later read reports a lost snapshot.
 			}
 		}
 	}()
@@ -87,19 +88,19 @@ func (g *group) tryCut(ctx context.Context) (v *cutView, unchanged bool, err err
 }
 
 // Close implements entity.Snapshot.
-func (v *cutView) Close() error {
+func (v *globalSnapshot) Close() error {
 	v.stop()
 	for _, s := range v.sets {
-		_, _ = s.g.cuts.release(s.g.ctx, s.Node, s.id) // Otherwise the lease expires.
+		_, _ = s.g.snapshots.release(s.g.ctx, s.Node, s.id) // Otherwise the lease expires.
 	}
 	return nil
 }
 
 // Get implements entity.Reader.
-func (v *cutView) Get(key []byte) ([]byte, bool, error) { return getByScan(v, key) }
+func (v *globalSnapshot) Get(key []byte) ([]byte, bool, error) { return getByScan(v, key) }
 
 // Scan implements entity.Reader.
-func (v *cutView) Scan(lower, upper []byte, reverse bool, yield func(key, val []byte) bool) error {
+func (v *globalSnapshot) Scan(lower, upper []byte, reverse bool, yield func(key, val []byte) bool) error {
 	return scanBySet(v.shards, lower, upper, reverse, yield, func(shards entity.ShardRange, from, to []byte, visit rowVisitor) error {
 		if shards.First == nodeShard {
 			shards.First = 0
@@ -113,24 +114,11 @@ func (s setSnapshot) Get(key []byte) ([]byte, bool, error) { return getByScan(s,
 
 // Scan implements entity.Reader.
 func (s setSnapshot) Scan(lower, upper []byte, reverse bool, yield func(key, val []byte) bool) error {
-	q := cutRead{ID: s.id, Lower: lower, Upper: upper, Reverse: reverse, Limit: firstPageRows}
-	for ; ; q.Limit = min(pageGrowth*q.Limit, maxPageRows) {
-		page, err := s.g.cuts.read(s.g.ctx, s.Node, q)
+	return scanPages(lower, upper, reverse, yield, func(req *clusterpb.ReadRows) (*clusterpb.ReadResult, error) {
+		page, err := s.g.snapshots.read(s.g.ctx, s.Node, snapshotRead{s.id, req})
 		if err != nil {
-			return fmt.Errorf("read the snapshot on %s: %w", s.Node, err)
+			return nil, fmt.Errorf("read the snapshot on %s: %w", s.Node, err)
 		}
-		for i, key := range page.Keys {
-			if !yield(key, page.Values[i]) {
-				return nil
-			}
-		}
-		if !page.More {
-			return nil
-		}
-		if last := page.Keys[len(page.Keys)-1]; reverse {
-			q.Upper = last
-		} else {
-			q.Lower = append(last, 0)
-		}
-	}
+		return page, nil
+	})
 }
