@@ -20,6 +20,7 @@ func BenchmarkSetsPages(b *testing.B) {
 	s, err := servertest.StartNode(b, b.TempDir(), "n0", benchStore...)
 	must(b, err)
 	joinTribes(b, s, 50)
+	must(b, s.DB.Purge(b.Context())) // A split also purges, and SSTables are slower to read than the memtable.
 	measurePages(b, s, "1 set")
 	upper := splitForBenchmark(b, s, "n32")
 	splitForBenchmark(b, s, "n16")
