@@ -199,12 +199,11 @@ func (s *Session) announce(c *channel, epoch string) {
 const maxConnectingChannels = 1000
 
 // deliver offers a live event or signal to the session, and reports whether it was queued. f is the
-// event's frame, shared by all sessions. named is true if the audience lists this user explicitly. If
-// crowded is true, the flush may be delayed (see coalesce.go).
-func (s *Session) deliver(e *entity.Event, f *wire.Frame, named, crowded bool) bool {
+// event's frame, shared by all sessions. named is true if the audience lists this user explicitly.
+func (s *Session) deliver(e *entity.Event, f *wire.Frame, named bool, u urgency) bool {
 	defer s.recoverPanic()
 	s.mu.Lock()
-	defer s.unlockAfterDelivery(crowded, s.out.buf == nil)
+	defer s.unlockAfterDelivery(u)
 	switch {
 	case s.state != connecting && s.state != connected:
 		return false

@@ -3,6 +3,8 @@ package session
 import (
 	"sync"
 	"time"
+
+	"kith/actors/pb"
 )
 
 // Socket writes dominate the cost of delivery. When an event fans out to many sessions, their flushes are
@@ -19,7 +21,33 @@ const (
 	// coalesceShare limits delayed data to 1/coalesceShare of the send queue, so that coalescing never
 	// fills the queue.
 	coalesceShare = 8
+
+	// In a conversation with more than promptTypingMembers, a typing indicator waits for the session's next
+	// write, or for the first Tick after typingDelay. Such indicators caused two thirds of the writes in
+	// kith load day.
+	promptTypingMembers = 16
+	typingDelay         = time.Second
 )
+
+// urgency says how soon a queued frame must be written.
+type urgency uint8
+
+const (
+	flushNow        urgency = iota
+	flushSoon               // within coalesceDelay
+	flushEventually         // after typingDelay
+)
+
+// urgency returns the urgency of the event for its next recipient.
+func (p *publication) urgency() urgency {
+	switch _, isTyping := p.event.Body.(*pb.Typed); {
+	case isTyping && len(p.event.Audience.Users) > promptTypingMembers:
+		return flushEventually
+	case p.queued >= coalesceThreshold && p.hub.After != nil:
+		return flushSoon
+	}
+	return flushNow
+}
 
 // delayedFlushes lists the sessions whose flush is postponed so that several events share one
 // write.
@@ -28,13 +56,18 @@ type delayedFlushes struct {
 	sessions []*Session
 }
 
-// unlockAfterDelivery is like unlock, but may delay the flush if crowded is true.
-func (s *Session) unlockAfterDelivery(crowded, wasEmpty bool) {
-	if !crowded || s.state != connected || s.behind || s.out.pending() >= s.out.budget/coalesceShare {
+// unlockAfterDelivery is like unlock, but delays the flush as far as u allows.
+func (s *Session) unlockAfterDelivery(u urgency) {
+	if u == flushNow || s.out.buf == nil || s.state != connected || s.behind || s.out.pending() >= s.out.budget/coalesceShare {
 		s.unlock()
 		return
 	}
-	begins := wasEmpty && s.out.buf != nil
+	if u == flushEventually && s.out.flushBy == 0 {
+		s.out.flushBy = s.hub.Now().Add(typingDelay).UnixMilli()
+		s.schedule()
+	}
+	begins := u == flushSoon && !s.out.delayed && !s.out.notified
+	s.out.delayed = s.out.delayed || begins
 	s.mu.Unlock()
 	if begins {
 		s.hub.delayFlush(s)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"kith/actors/entity"
+	"kith/actors/pb"
 	"kith/gateway/wire"
 )
 
@@ -72,5 +73,40 @@ func TestCoalesce_DoesNotDelayOtherFrames(t *testing.T) {
 	}
 	if late[1].dirty.Load() == 0 {
 		t.Error("a queue waits although it fills up")
+	}
+}
+
+func publishTyping(fx *fixture, group entity.Ref, to []*fakeConn) {
+	e := event(group, 0, &pb.MessageRevoked{})
+	e.Body, e.Audience = &pb.Typed{}, &entity.Audience{}
+	for _, fc := range to {
+		e.Audience.Users = append(e.Audience.Users, fc.session.caller.Number)
+	}
+	fx.hub.Published(e)
+}
+
+func TestCoalesce_DelaysTypingOnlyInLargerGroups(t *testing.T) {
+	fx, group, lines, _ := largeAudience(t)
+	small, large := lines[:promptTypingMembers], lines[promptTypingMembers:]
+	publishTyping(fx, group, small)
+	publishTyping(fx, group, large)
+	large[0].session.Tick(fx.hub.Now().Add(typingDelay / 2))
+	if got := len(notNotified(lines)); got != len(large) {
+		t.Fatalf("%d sessions wait, want %d", got, len(large))
+	}
+	if large[0].session.Tick(fx.hub.Now().Add(typingDelay)); large[0].dirty.Load() == 0 {
+		t.Error("the indicator still waits after typingDelay")
+	}
+}
+
+func TestCoalesce_TypingDoesNotDelayMessages(t *testing.T) {
+	fx, group, lines, timers := largeAudience(t)
+	publishTyping(fx, group, lines)
+	fx.say(group, "hello")
+	for _, fire := range *timers {
+		fire()
+	}
+	if n := len(notNotified(lines)); n != 0 {
+		t.Errorf("%d sessions still wait", n)
 	}
 }

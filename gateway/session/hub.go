@@ -150,7 +150,7 @@ func (p *publication) deliverTo(s *Session, named bool) {
 		p.framed = true
 		p.hub.frame.Reset(p.hub.channelOf(p.event), p.event)
 	}
-	if s.deliver(p.event, &p.hub.frame, named, p.queued >= coalesceThreshold && p.hub.After != nil) {
+	if s.deliver(p.event, &p.hub.frame, named, p.urgency()) {
 		p.queued++
 	}
 }

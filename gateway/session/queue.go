@@ -18,7 +18,7 @@ const (
 
 	// firstBufferBytes is a buffer's initial capacity. It is a Go allocator size class but not a power of
 	// two, which would map the start of every buffer to the same CPU cache sets.
-	firstBufferBytes = 3456
+	firstBufferBytes = 1152
 	// keptBufferBytes is the largest buffer that is returned to the pool, so that memory is released after
 	// a burst.
 	keptBufferBytes = 64 << 10
@@ -27,10 +27,12 @@ const (
 // queue is a connection's send queue of complete frames. It holds a buffer only while it is not empty.
 type queue struct {
 	buf      *buffer
-	frames   int  // number of frames in buf
-	unsent   int  // bytes that the socket had not accepted after the last write
-	budget   int  // bytes
-	notified bool // Conn.Dirty was called for the current data
+	frames   int   // number of frames in buf
+	unsent   int   // bytes that the socket had not accepted after the last write
+	budget   int   // bytes
+	notified bool  // Conn.Dirty was called for the current data
+	delayed  bool  // the session is in Hub.delayed for the current data
+	flushBy  int64 // when Tick flushes the current data, in Unix milliseconds, or 0
 }
 
 type buffer struct{ b []byte }
@@ -94,7 +96,7 @@ func (q *queue) append(frames []byte, n int) {
 // buffer.
 func (q *queue) take() (b *buffer, frames int) {
 	b, frames = q.buf, q.frames
-	q.buf, q.frames, q.notified = nil, 0, false
+	*q = queue{unsent: q.unsent, budget: q.budget}
 	return b, frames
 }
 

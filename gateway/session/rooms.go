@@ -182,7 +182,7 @@ func (h *Hub) tickRooms(now time.Time) {
 		f.Reset(h.Registry.Channel(ref, ""), e)
 		hearers = h.rooms.appendRecipients(hearers[:0], ref, 0)
 		for _, s := range hearers {
-			s.deliver(e, f, false, false)
+			s.deliver(e, f, false, flushNow)
 		}
 	}
 }

@@ -115,6 +115,7 @@ func (s *Session) Flush() (over bool) {
 	s.mu.Lock()
 	over = s.state == closed
 	b, frames := s.out.take()
+	s.schedule()
 	s.mu.Unlock()
 
 	var bytes []byte
@@ -266,7 +267,7 @@ func (s *Session) schedule() {
 		return
 	}
 	due := int64(math.MaxInt64)
-	for _, at := range [...]int64{s.authBy, s.expiresAt, s.pingAt, s.pongBy, s.retryAt} {
+	for _, at := range [...]int64{s.authBy, s.expiresAt, s.pingAt, s.pongBy, s.retryAt, s.out.flushBy} {
 		if at != 0 {
 			due = min(due, at)
 		}
