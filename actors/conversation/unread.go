@@ -62,7 +62,11 @@ func later(a, b Position) Position {
 
 // MessageAt returns the last message at or before a seq.
 func MessageAt(v *entity.View, seq uint64) (at Position) {
-	v.MessagesBefore(min(seq, v.Head().Seq)+1, func(e *entity.Event) bool {
+	head := v.Head()
+	if head.Message == 0 || head.Message == head.Seq && seq >= head.Seq { // A log's last event is never deleted.
+		return Position{head.Message, head.Ordinal}
+	}
+	v.MessagesBefore(min(seq, head.Seq)+1, func(e *entity.Event) bool {
 		at = Position{e.Seq, e.Ordinal()}
 		return false
 	})

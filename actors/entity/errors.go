@@ -4,8 +4,9 @@ package entity
 var (
 	ErrInternal = DefineError(Internal, "internal",
 		"something went wrong on the server; try again later")
-	ErrServerOverloaded = DefineError(Overloaded, "server_overloaded",
-		"the server is overloaded; try again in a moment")
+	ErrServerOverloaded = errServerOverloaded.With(1)
+	errServerOverloaded = DefineError(Overloaded, "server_overloaded",
+		"the server is overloaded; try again in {retry_after} s")
 	ErrServerStopping = DefineError(Overloaded, "server_stopping",
 		"the server is shutting down; try again in a moment")
 	ErrRateLimited = DefineError(Exhausted, "rate_limited",

@@ -34,8 +34,7 @@ type Memory struct {
 
 	requests dedupCache
 
-	derived     map[any]derivedValue
-	derivedFrom map[uint32][]any
+	derived []derivedValue
 
 	reader  Reader        // the durable view; nil until a Step needs it
 	done    func()        // closes reader
@@ -137,8 +136,7 @@ func (m *Memory) DropCache() {
 }
 
 func (m *Memory) dropCachedRows() {
-	m.rows, m.bytes = map[string]*slot{}, 0
-	m.derived, m.derivedFrom = map[any]derivedValue{}, map[uint32][]any{}
+	m.rows, m.bytes, m.derived = map[string]*slot{}, 0, nil
 }
 
 // view opens the durable view for the rest of the Step.
@@ -339,10 +337,7 @@ func (m *Memory) applyWrites(tx *Tx, extra []Write) []Write {
 		if m.Mutant.Is(mutant.EventToRemoved) || m.Mutant.Is(mutant.MemberDropped) && tx.watched() {
 			break
 		}
-		for _, d := range m.derivedFrom[table] {
-			delete(m.derived, d)
-		}
-		delete(m.derivedFrom, table)
+		m.derived = slices.DeleteFunc(m.derived, func(d derivedValue) bool { return d.table == table })
 	}
 	m.head = tx.head
 	return append(append(writes, tx.index...), extra...)

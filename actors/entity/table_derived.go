@@ -17,6 +17,8 @@ func NewDerived[V any](table interface{ number() uint32 }, from func(Viewer) V) 
 // derivedValue is a cached value and the number of rows read to compute it. Every Step that uses it is
 // charged for those rows, so that limits do not depend on caching.
 type derivedValue struct {
+	of    any // the *Derived
+	table uint32
 	value any
 	rows  int
 }
@@ -35,15 +37,14 @@ func (d *Derived[V]) Of(r Viewer) V {
 	if !charged {
 		v.tx.derived = append(v.tx.derived, d)
 	}
-	if known, ok := m.derived[d]; ok {
+	if i := slices.IndexFunc(m.derived, func(known derivedValue) bool { return known.of == any(d) }); i >= 0 {
 		if !charged {
-			v.charge(known.rows)
+			v.charge(m.derived[i].rows)
 		}
-		return known.value.(V)
+		return m.derived[i].value.(V)
 	}
 	before := v.budget
 	value := d.from(r)
-	m.derived[d] = derivedValue{value, before - v.budget}
-	m.derivedFrom[d.table] = append(m.derivedFrom[d.table], d)
+	m.derived = append(m.derived, derivedValue{d, d.table, value, before - v.budget})
 	return value
 }

@@ -61,8 +61,9 @@ type Job struct {
 	duplicate        bool      // this is a second delivery of the same tell or timer
 	asks             *askState // nil until the job first asks
 
-	heldAt time.Duration // Clock.Elapsed when the job was held
-	took   time.Duration // time spent in Steps and asks so far
+	postedAt time.Duration // Clock.Elapsed when the job entered the mailbox
+	heldAt   time.Duration // Clock.Elapsed when the job was held
+	took     time.Duration // time spent in Steps and asks so far
 
 	timeline *Timeline // nil unless the call is sampled for tracing
 }
@@ -256,7 +257,26 @@ func (c *Core) enqueue(a *Activation, it commitItem, now time.Duration) {
 		c.passivate(s, a)
 	}
 	s.mu.Unlock()
-	c.wake(shardOf)
+	if call := it.job.call; call != nil && call.Method.Deferrable && c.CommitDelay > 0 {
+		c.wakeLater(shardOf)
+	} else {
+		c.wake(shardOf)
+	}
+}
+
+// wakeLater adds a shard's queue to the next commit, which starts within CommitDelay. Receipts and typing
+// indicators outnumber messages, and would otherwise cause most wakeups and fsyncs (kith load day).
+func (c *Core) wakeLater(shard uint16) {
+	if c.deferred.Or(1 << shard); c.wakeScheduled.Swap(true) {
+		return
+	}
+	c.Scheduler.After(c.CommitDelay, func() {
+		c.wakeScheduled.Store(false)
+		if shards := c.deferred.Swap(0); shards != 0 {
+			c.dirty.Or(shards)
+			c.Scheduler.Wake()
+		}
+	})
 }
 
 // wake marks a shard's queue as not empty.
@@ -300,6 +320,7 @@ func (c *Core) Tick() {
 	c.compareClocks()
 	now := c.Clock.Elapsed()
 	c.budgets.tick(now)
+	c.admission.tick()
 	for i := range c.shards {
 		s := &c.shards[i]
 		s.mu.Lock()

@@ -85,7 +85,9 @@ func (a *Activation) nextHeld(over *Job) *Job {
 	s := senderOf(over)
 	behind := a.held[s]
 	if len(behind) == 0 {
-		delete(a.held, s)
+		if delete(a.held, s); len(a.held) == 0 {
+			a.held = nil // An empty map keeps 700 bytes.
+		}
 		return nil
 	}
 	a.held[s] = behind[1:]

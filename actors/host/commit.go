@@ -68,6 +68,7 @@ func (c *Core) Take() *Group {
 	if dirty == 0 {
 		return nil
 	}
+	dirty |= c.deferred.Swap(0)
 	g, ok := c.groups.Get().(*Group)
 	if !ok {
 		g = &Group{}
@@ -168,6 +169,7 @@ func (it *commitItem) result() entity.Result {
 // cluster, replies and events are in the log, from which each node publishes them.
 func (c *Core) Release(g *Group) {
 	var signals []*entity.Event
+	now := c.Clock.Elapsed()
 	for i := range g.items {
 		it := &g.items[i]
 		if it.activation != nil {
@@ -194,6 +196,7 @@ func (c *Core) Release(g *Group) {
 		}
 		c.bytes.Add(-int64(it.bytes))
 		if it.activation != nil {
+			c.admission.observe(now - it.job.postedAt)
 			c.unreleased.Add(-1)
 		}
 	}

@@ -142,6 +142,9 @@ type Config struct {
 	// MaxLoadedBytes is the approximate memory limit for loaded entities. Above it, idle entities are
 	// evicted in LRU order. The default is 1 GiB.
 	MaxLoadedBytes int64
+	// CommitDelay is how long the outcome of a deferrable method waits for another outcome to start a commit.
+	// If zero, it does not wait.
+	CommitDelay time.Duration
 	// IdleAfter is how long an idle entity stays loaded. The default is 5 minutes.
 	IdleAfter time.Duration
 	// ShortLived, if set, selects entities to unload after only ShortIdleAfter (default 500 ms). This
@@ -199,23 +202,26 @@ type Core struct {
 	tellSender    TellSender    // nil if the Core started on a single node
 	ended         atomic.Bool
 
-	shards     [entity.Shards]shard
-	dirty      atomic.Uint64 // a bit for each shard whose queue is not empty
-	unreleased atomic.Int64  // jobs accepted and not yet released
-	bytes      atomic.Int64  // size of uncommitted rows
-	loaded     atomic.Int64  // the sum of the activations' bytes
-	revision   uint64        // last commit; owned by the committer
-	firstShard int           // first shard of the next group; owned by the committer
-	groups     sync.Pool     // of *Group
-	outbox     outbox
-	consumers  consumerSet
-	tails      tailSet
-	timers     timerRunner
-	sweeper    sweeper
-	deleter    tenantDeleter
-	throttle   throttle
-	budgets    timeBudgets
-	unknown    sync.Map // unknown method names that have been logged
+	shards        [entity.Shards]shard
+	dirty         atomic.Uint64 // a bit for each shard whose queue needs a commit
+	deferred      atomic.Uint64 // a bit for each shard whose queue waits for the next commit; see wakeLater
+	wakeScheduled atomic.Bool
+	unreleased    atomic.Int64 // jobs accepted and not yet released
+	bytes         atomic.Int64 // size of uncommitted rows
+	loaded        atomic.Int64 // the sum of the activations' bytes
+	revision      uint64       // last commit; owned by the committer
+	firstShard    int          // first shard of the next group; owned by the committer
+	groups        sync.Pool    // of *Group
+	outbox        outbox
+	consumers     consumerSet
+	tails         tailSet
+	timers        timerRunner
+	sweeper       sweeper
+	deleter       tenantDeleter
+	throttle      throttle
+	admission     admission
+	budgets       timeBudgets
+	unknown       sync.Map // unknown method names that have been logged
 }
 
 // A shard holds a partition of the loaded entities and their commit queue.
@@ -305,7 +311,7 @@ func (c *Core) command(j *Job) (r entity.Result, now bool) {
 	switch {
 	case c.full() && !call.Method.Frees:
 		r = c.overloaded(errDiskNearlyFull)
-	case c.unreleased.Load() >= int64(c.MaxUnreleased) || c.bytes.Load() >= c.MaxUnreleasedBytes:
+	case c.unreleased.Load() >= min(int64(c.MaxUnreleased), c.admission.limitFor(call.Method)) || c.bytes.Load() >= c.MaxUnreleasedBytes:
 		r = c.overloaded(entity.ErrServerOverloaded)
 	case call.Method.Yields && c.outbox.behind(call.To), !c.post(call.To, j, c.MaxMailbox):
 		r = c.overloaded(errEntityBusy)
@@ -327,6 +333,7 @@ func (c *Core) post(ref entity.Ref, j *Job, bound int) bool {
 	if c.ended.Load() {
 		return true
 	}
+	j.postedAt = c.Clock.Elapsed()
 	s := &c.shards[ref.Shard()]
 	s.mu.Lock()
 	a := s.activations[ref]

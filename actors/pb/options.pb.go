@@ -577,7 +577,10 @@ type Op struct {
 	// The target is a CONVERSATION or NAME whose number is derived from the caller's user ID and the service's name,
 	// so each user has one per service. It may not exist yet, or may be left over from an erased account
 	// with the same ID.
-	PerUser       bool       `protobuf:"varint,23,opt,name=per_user,json=perUser,proto3" json:"per_user,omitempty"`
+	PerUser bool `protobuf:"varint,23,opt,name=per_user,json=perUser,proto3" json:"per_user,omitempty"`
+	// Nobody waits for the command's effect, so it may wait a few milliseconds to share another command's
+	// commit. Its reply still follows the fsync.
+	Deferrable    bool       `protobuf:"varint,24,opt,name=deferrable,proto3" json:"deferrable,omitempty"`
 	Limited       Op_Limited `protobuf:"varint,35,opt,name=limited,proto3,enum=kith.v1.Op_Limited" json:"limited,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -770,6 +773,13 @@ func (x *Op) GetExtraRoundTrips() bool {
 func (x *Op) GetPerUser() bool {
 	if x != nil {
 		return x.PerUser
+	}
+	return false
+}
+
+func (x *Op) GetDeferrable() bool {
+	if x != nil {
+		return x.Deferrable
 	}
 	return false
 }
@@ -1256,7 +1266,7 @@ var File_actors_pb_options_proto protoreflect.FileDescriptor
 
 const file_actors_pb_options_proto_rawDesc = "" +
 	"\n" +
-	"\x17actors/pb/options.proto\x12\akith.v1\x1a google/protobuf/descriptor.proto\"\xe7\x06\n" +
+	"\x17actors/pb/options.proto\x12\akith.v1\x1a google/protobuf/descriptor.proto\"\x87\a\n" +
 	"\x02Op\x12\x1d\n" +
 	"\x02on\x18\x01 \x01(\x0e2\r.kith.v1.KindR\x02on\x12\x0e\n" +
 	"\x02to\x18\x02 \x01(\tR\x02to\x12\x18\n" +
@@ -1281,7 +1291,10 @@ const file_actors_pb_options_proto_rawDesc = "" +
 	"\x06yields\x18\x14 \x01(\bR\x06yields\x12\x1a\n" +
 	"\bsearches\x18\x15 \x01(\bR\bsearches\x12*\n" +
 	"\x11extra_round_trips\x18\x16 \x01(\bR\x0fextraRoundTrips\x12\x19\n" +
-	"\bper_user\x18\x17 \x01(\bR\aperUser\x12-\n" +
+	"\bper_user\x18\x17 \x01(\bR\aperUser\x12\x1e\n" +
+	"\n" +
+	"deferrable\x18\x18 \x01(\bR\n" +
+	"deferrable\x12-\n" +
 	"\alimited\x18# \x01(\x0e2\x13.kith.v1.Op.LimitedR\alimited\">\n" +
 	"\aLimited\x12\x17\n" +
 	"\x13LIMITED_UNSPECIFIED\x10\x00\x12\b\n" +

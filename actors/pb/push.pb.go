@@ -3866,7 +3866,7 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"\banswered\x18\x04 \x01(\bR\banswered\"\xb1\x01\n" +
 	"\rPushRetracted\x12\x18\n" +
 	"\amembers\x18\x01 \x03(\rR\amembers\x12\x17\n" +
-	"\aends_at\x18\x02 \x01(\x03R\x06endsAt:m\x9a\xb5\x18i\b\x9e\x03\x1aLto send each notification only once and dismiss it when it no longer applies0\x03@\x01X\x01j\amembersr\aends_at2\xc6\r\n" +
+	"\aends_at\x18\x02 \x01(\x03R\x06endsAt:m\x9a\xb5\x18i\b\x9e\x03\x1aLto send each notification only once and dismiss it when it no longer applies0\x03@\x01X\x01j\amembersr\aends_at2\xcc\r\n" +
 	"\x04Push\x12E\n" +
 	"\x03Get\x12\x17.kith.v1.GetPushRequest\x1a\x18.kith.v1.GetPushResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12S\n" +
 	"\bRegister\x12\x1c.kith.v1.RegisterPushRequest\x1a\x1d.kith.v1.RegisterPushResponse\"\n" +
@@ -3881,11 +3881,11 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"\n" +
 	"ClaimToken\x12\x1e.kith.v1.ClaimPushTokenRequest\x1a\x1f.kith.v1.ClaimPushTokenResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12X\n" +
 	"\tTokenLost\x12\x1d.kith.v1.PushTokenLostRequest\x1a\x1e.kith.v1.PushTokenLostResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12j\n" +
-	"\tReceivers\x12\x1d.kith.v1.PushReceiversRequest\x1a\x1e.kith.v1.PushReceiversResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12R\n" +
-	"\aEnqueue\x12\x1b.kith.v1.EnqueuePushRequest\x1a\x1c.kith.v1.EnqueuePushResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12M\n" +
+	"\tReceivers\x12\x1d.kith.v1.PushReceiversRequest\x1a\x1e.kith.v1.PushReceiversResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12U\n" +
+	"\aEnqueue\x12\x1b.kith.v1.EnqueuePushRequest\x1a\x1c.kith.v1.EnqueuePushResponse\"\x0f\x8a\xb5\x18\v\b\x01(\x010\x01@\x01\xc0\x01\x01\x12M\n" +
 	"\x03Due\x12\x17.kith.v1.DuePushRequest\x1a\x18.kith.v1.DuePushResponse\"\x13\x8a\xb5\x18\f\b\x01\x12\x04user(\x01@\x01\x90\x02\x01\x12S\n" +
-	"\aCompose\x12\x1b.kith.v1.ComposePushRequest\x1a\x1c.kith.v1.ComposePushResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12a\n" +
-	"\fRecordResult\x12 .kith.v1.RecordPushResultRequest\x1a!.kith.v1.RecordPushResultResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12O\n" +
+	"\aCompose\x12\x1b.kith.v1.ComposePushRequest\x1a\x1c.kith.v1.ComposePushResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12d\n" +
+	"\fRecordResult\x12 .kith.v1.RecordPushResultRequest\x1a!.kith.v1.RecordPushResultResponse\"\x0f\x8a\xb5\x18\v\b\x01(\x010\x01@\x01\xc0\x01\x01\x12O\n" +
 	"\x06Remind\x12\x1a.kith.v1.RemindPushRequest\x1a\x1b.kith.v1.RemindPushResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12O\n" +
 	"\x06Review\x12\x1a.kith.v1.ReviewPushRequest\x1a\x1b.kith.v1.ReviewPushResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12W\n" +
 	"\n" +

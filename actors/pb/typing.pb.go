@@ -250,7 +250,8 @@ func (x *BlockedUsersResponse) GetUsers() []uint64 {
 }
 
 // Typed is sent to a conversation's connected members when a user is typing, recording or uploading. Show
-// it for 6 seconds, or until that user's next Typed event or message.
+// it for 6 seconds, or until that user's next Typed event or message. In groups of more than 16 members, it can
+// arrive up to 2 seconds late.
 type Typed struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Activity      Activity               `protobuf:"varint,1,opt,name=activity,proto3,enum=kith.v1.Activity" json:"activity,omitempty"`
@@ -315,9 +316,9 @@ const file_actors_feature_typing_typing_proto_rawDesc = "" +
 	"\x14ACTIVITY_UNSPECIFIED\x10\x00\x12\r\n" +
 	"\tRECORDING\x10\x01\x12\r\n" +
 	"\tUPLOADING\x10\x02\x12\x0e\n" +
-	"\x04IDLE\x10\x03\x1a\x04\xa8\xb5\x18\x012\xbc\x01\n" +
-	"\x06Typing\x12V\n" +
-	"\x04Type\x12\x14.kith.v1.TypeRequest\x1a\x15.kith.v1.TypeResponse\"!\x8a\xb5\x18\x1d\b\x02\x12\x0fconversation_id0\x018\xb8\x17@\x01\x98\x02\x02\x12Z\n" +
+	"\x04IDLE\x10\x03\x1a\x04\xa8\xb5\x18\x012\xbf\x01\n" +
+	"\x06Typing\x12Y\n" +
+	"\x04Type\x12\x14.kith.v1.TypeRequest\x1a\x15.kith.v1.TypeResponse\"$\x8a\xb5\x18 \b\x02\x12\x0fconversation_id0\x018\xb8\x17@\x01\xc0\x01\x01\x98\x02\x02\x12Z\n" +
 	"\fBlockedUsers\x12\x1c.kith.v1.BlockedUsersRequest\x1a\x1d.kith.v1.BlockedUsersResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01B\x14\xa0\xb6\x18\x01Z\x0ekith/actors/pbb\x06proto3"
 
 var (

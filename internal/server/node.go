@@ -247,9 +247,12 @@ func (n *Node) openHost(clockRight bool) error {
 		Clock: n.Config.Clock, TrustClock: clockRight, ClockSpeed: n.Config.ClockSpeed,
 		MaxUnreleasedBytes: config.UnreleasedBytes(config.MemoryOf(os.DirFS("/"))),
 		MaxLoadedBytes:     config.LoadedBytes(config.MemoryOf(os.DirFS("/"))), ShortLived: registry.ShortLived, RestoredAt: n.restoredAt(), TimersPaused: true,
-		Fatal: n.fatal, OnTrace: n.tracer.Record, LoadStoredTenants: n.loadStoredTenants,
+		Fatal: n.fatal, OnTrace: n.tracer.Record, LoadStoredTenants: n.loadStoredTenants, CommitDelay: commitDelay,
 	})
 }
+
+// commitDelay is too short to notice in a read receipt or a typing indicator. See host.Config.CommitDelay.
+const commitDelay = 10 * time.Millisecond
 
 func (n *Node) stopHost(ctx context.Context) error {
 	n.background.Wait()

@@ -13446,7 +13446,8 @@ export type TypeResponse = Record<string, never>;
 
 /**
  * Typed is sent to a conversation's connected members when a user is typing, recording or uploading. Show
- * it for 6 seconds, or until that user's next Typed event or message.
+ * it for 6 seconds, or until that user's next Typed event or message. In groups of more than 16 members, it can
+ * arrive up to 2 seconds late.
  */
 export interface Typed {
   activity?: Activity;

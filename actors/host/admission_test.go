@@ -1,0 +1,82 @@
+package host
+
+import (
+	"testing"
+	"time"
+
+	"kith/actors/entity"
+	. "kith/actors/entity/entitytest"
+)
+
+// admits submits a command whose method has the given pace, and reports whether it was queued.
+func (n *node) admits(counter uint64, pace time.Duration) bool {
+	call := n.call(&DoRequest{CounterId: counter})
+	call.Method = new(*call.Method)
+	call.Method.Pace = pace
+	_, rejected := n.command(&Job{call: call, done: func(entity.Result) {}})
+	return !rejected
+}
+
+func TestAdmission_LimitsOnlyStandingQueue(t *testing.T) {
+	const burst = minQueueLimit + 10
+	for _, c := range []struct {
+		name            string
+		delays          []time.Duration // of the last interval's commands
+		paced, admitted int
+	}{
+		{"idle", nil, burst, burst},
+		{"some slow commands", []time.Duration{time.Second, 0}, burst, burst},
+		{"only slow commands", []time.Duration{targetDelay}, minQueueLimit / pacedShare, minQueueLimit},
+	} {
+		for pace, want := range map[time.Duration]int{time.Second: c.paced, 0: c.admitted} {
+			n, got := newNode(t), 0
+			for _, delay := range c.delays {
+				n.admits(1, 0)
+				n.pass(delay)
+				n.settle()
+			}
+			n.admission.tick()
+			for i := range burst {
+				if n.admits(uint64(1+i), pace) {
+					got++
+				}
+			}
+			if got != want {
+				t.Errorf("%s, pace %v: admitted %d calls, want %d", c.name, pace, got, want)
+			}
+			n.settle()
+			if n.Tick(); n.admission.limit.Load() != 0 {
+				t.Errorf("%s: the limit outlasts the overload", c.name)
+			}
+		}
+	}
+}
+
+func TestCommit_DeferrableWaitsForNextCommit(t *testing.T) {
+	n := newNode(t, func(c *Config) { c.CommitDelay = time.Millisecond })
+	submitDeferrable := func() {
+		call := n.call(&DoRequest{CounterId: 1, Acts: []*Act{Say("x")}})
+		call.Method = new(*call.Method)
+		call.Method.Deferrable = true
+		n.Submit(call, func(entity.Result) { n.heard = append(n.heard, "deferred") })
+		if n.run(); n.commit() {
+			t.Fatal("a deferrable command started a commit")
+		}
+		n.want("before the commit")
+	}
+	n.settle()
+	for range 2 {
+		n.heard = nil
+		submitDeferrable()
+		n.submit("other", 2, Say("y"))
+		if n.run(); !n.commit() || !n.Idle() {
+			t.Fatalf("the next commit released only %q", n.heard)
+		}
+		n.heard = nil
+		submitDeferrable()
+		wakes := n.wakes
+		if n.pass(time.Millisecond); n.wakes == wakes || !n.commit() || !n.Idle() {
+			t.Fatal("no commit started after CommitDelay")
+		}
+	}
+}
