@@ -49,6 +49,7 @@ type Plan struct {
 	Reads       float64       // day: read receipts per message
 	Typing      float64       // day: typing indicators per message
 	History     float64       // day: history requests per message
+	Overload    bool          // day: count requests that fail as overloaded, instead of failing; needs an InFlight of 1
 	Dir         string        // parent of the store's directory; empty means os.TempDir
 	InMemory    bool          // keep the store in memory
 	CacheBytes  int64         // store cache size

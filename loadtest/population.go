@@ -30,6 +30,8 @@ type population struct {
 	away  []*simclient.User // offline users not yet reconnecting, oldest first
 	calls []result.Latency
 
+	overload overloadStats
+
 	during func(context.Context) error // optional; runs during the measurement and may extend it
 }
 
@@ -44,6 +46,8 @@ func newPopulation(s *Server, p Plan, people int) (*population, error) {
 	}
 	l.pool.startReconnector(s, people)
 	l.population = &population{load: l, hosts: make([]*simclient.User, people)}
+	l.population.overload.rejected = map[string]int{}
+	l.rules.Rejected = l.population.countRejected
 	return l.population, nil
 }
 
@@ -166,7 +170,7 @@ func (pop *population) joinSteps(member *simclient.User) []simclient.Step {
 
 // as binds s to p, so that another User can run the step on p's behalf.
 func as(p *simclient.User, s simclient.Step) simclient.Step {
-	out := simclient.Step{Frame: func(_ *simclient.User, id uint32) ([]byte, error) { return s.Frame(p, id) }}
+	out := simclient.Step{Retries: s.Retries, Frame: func(_ *simclient.User, id uint32) ([]byte, error) { return s.Frame(p, id) }}
 	if s.Reply != nil {
 		out.Reply = func(_ *simclient.User, data []byte) error { return s.Reply(p, data) }
 	}
@@ -216,6 +220,7 @@ func (pop *population) onMeasureStart() {
 	}
 	pop.pool.reconnector.back.Reset()
 	pop.pool.reconnector.retries = 0
+	clear(pop.overload.rejected)
 }
 
 // awaitScheduled waits for the scheduled reconnects. It then reconnects the remaining offline users,
@@ -287,6 +292,9 @@ func (pop *population) addTo(ctx context.Context, r *Report) error {
 	return pop.pool.do(ctx, func() {
 		for _, l := range pop.calls {
 			r.Time(l.Prefix, l.Row, l.Histogram.Histogram)
+		}
+		if pop.plan.Overload || len(pop.overload.rejected) > 0 {
+			pop.overload.addTo(r)
 		}
 		if back := pop.calls[len(pop.calls)-1].Histogram.Count(); back > 0 {
 			r.More.Row("reconnects", result.Count("returns", "", back), result.Cost("retries", "rejected attempts", float64(pop.pool.reconnector.retries), result.Things))

@@ -182,6 +182,9 @@ func (l *load) endSchedule(ctx context.Context, s *schedule, last *snapshot) err
 	if err := l.pool.do(ctx, func() { s.runDue() }); err != nil { // Run one final tick.
 		return err
 	}
+	if err := l.population.awaitRecovery(ctx); err != nil {
+		return err
+	}
 	if err := l.population.awaitScheduled(ctx); err != nil {
 		return err
 	}

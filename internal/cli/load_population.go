@@ -125,10 +125,11 @@ func (c *LoadChurnCmd) Run() error {
 type LoadDayCmd struct {
 	churnFlags
 	nodeFlags
-	Members int     `default:"200" help:"Number of members in the largest groups."`
-	Reads   float64 `default:"1.5" help:"Read receipts per message sent."`
-	Typing  float64 `default:"1" help:"Typing indicators per message sent."`
-	History float64 `default:"0.1" help:"History page loads per message sent."`
+	Members  int     `default:"200" help:"Number of members in the largest groups."`
+	Reads    float64 `default:"1.5" help:"Read receipts per message sent."`
+	Typing   float64 `default:"1" help:"Typing indicators per message sent."`
+	History  float64 `default:"0.1" help:"History page loads per message sent."`
+	Overload bool    `help:"Expect more load than the server can handle: count the requests that it rejects, and measure how fast it recovers. Implies --inflight 1."`
 }
 
 // Help returns the detailed help for `kith load day`.
@@ -156,5 +157,8 @@ func (c *LoadDayCmd) Run() error {
 		return usage(fmt.Sprintf("--reads, --typing and --history must be from 0 to %d", maxPerMessage))
 	}
 	plan.Members, plan.Reads, plan.Typing, plan.History = c.Members, c.Reads, c.Typing, c.History
+	if c.Overload {
+		plan.Overload, plan.InFlight = true, 1
+	}
 	return c.measure(plan, c.Users, loadtest.Day)
 }

@@ -163,6 +163,22 @@ func (c *Checker) Send(sender int, text []byte, now int64) (n uint64) {
 	return n
 }
 
+// Withdraw undoes Send for a message that the server has rejected. It returns false unless that is the
+// sender's last message, and nobody has seen it.
+func (c *Checker) Withdraw(sender int, n uint64) bool {
+	f := c.flight(sender, n)
+	if f == nil || f.exists() || n+1 != c.senders[sender].sent {
+		return false
+	}
+	f.under = false
+	c.senders[sender].sent--
+	c.counts.Sent--
+	if c.outstanding -= int64(len(c.members)); c.hearOwn {
+		c.outstanding--
+	}
+	return true
+}
+
 // Unacked yields the numbers of the sender's unacknowledged messages in order. It writes each message into
 // text before yielding its number.
 func (c *Checker) Unacked(sender int, text []byte) iter.Seq[uint64] {

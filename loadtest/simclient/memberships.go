@@ -17,8 +17,9 @@ const firstCallID = 1_000_000
 
 // A call is a request that is waiting for its reply.
 type call struct {
-	due   int64
-	times *hdrhistogram.Histogram
+	method string
+	due    int64
+	times  *hdrhistogram.Histogram
 }
 
 // AddMembership makes membership, the same user in another conversation, share u's connection. membership
@@ -96,7 +97,7 @@ func (u *User) Call(method string, req entity.Message, due int64, times *hdrhist
 	if u.called++; u.calls == nil {
 		u.calls = map[uint32]call{}
 	}
-	u.calls[id] = call{due, times}
+	u.calls[id] = call{method, due, times}
 	if err := u.Link.Write(frame); err != nil {
 		return fmt.Errorf("%s: call %s: %w", u.Name, method, err)
 	}

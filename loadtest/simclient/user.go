@@ -54,6 +54,10 @@ type Config struct {
 	May     func() bool      // called before each message; if false, the message waits
 	Through func()           // called for each message that is acknowledged and delivered to all
 	Acked   func(sent int64) // optional; called for each ack with the original send time
+
+	// Rejected, if set, is called for each request that fails as overloaded, and reports whether that is
+	// expected. Expecting it for messages requires an open loop with an InFlight of 1.
+	Rejected func(method string) bool
 }
 
 // A Conversation is a group of users who receive each other's messages.
@@ -336,6 +340,9 @@ func (u *User) Replied(id uint32, data []byte) error {
 
 // Refused implements Handler.
 func (u *User) Refused(id, code uint32, sentence []byte) error {
+	if u.dropRejected(id, sentence) {
+		return nil
+	}
 	err := refused(id, code, sentence)
 	if int(id) != u.answered+1 || u.answered == len(u.Script) {
 		return err
@@ -351,12 +358,19 @@ func (u *User) Refused(id, code uint32, sentence []byte) error {
 	return u.step()
 }
 
+// senderOf returns the membership that sent the message with a command ID, and the message's number.
+func (u *User) senderOf(id uint32) (sender *User, n uint64) {
+	n = uint64(id) - FirstID
+	if memberships := uint64(len(u.memberships)); memberships > 0 {
+		return u.memberships[n%memberships], n / memberships
+	}
+	return u, n
+}
+
 // Acked implements Handler.
 func (u *User) Acked(id uint32, seq uint64) error {
-	n, now := uint64(id)-FirstID, u.now
-	if memberships := uint64(len(u.memberships)); memberships > 0 {
-		u, n = u.memberships[n%memberships], n/memberships
-	}
+	now := u.now
+	u, n := u.senderOf(id)
 	at, ok := u.conversation.Checker.Acked(u.member, n, seq)
 	if t := u.conversation.config.Times; ok && t != nil {
 		Record(t.Acked, now-at)

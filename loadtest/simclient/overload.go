@@ -1,0 +1,26 @@
+package simclient
+
+import "kith/gateway/wire"
+
+// dropRejected gives up a call or a message that an overloaded server did not run, and reports whether the
+// test may continue. The oracle reports a violation if such a message is delivered.
+func (u *User) dropRejected(id uint32, message []byte) bool {
+	rejected := u.conversation.config.Rejected
+	if rejected == nil || wire.ParseErrorMessage(string(message)).Code != "overloaded" {
+		return false
+	}
+	if c, ok := u.calls[id]; ok {
+		delete(u.calls, id)
+		return rejected(c.method)
+	}
+	if id < FirstID {
+		return false
+	}
+	sender, n := u.senderOf(id)
+	if !sender.conversation.Checker.Withdraw(sender.member, n) {
+		return false
+	}
+	sender.unacked--
+	sender.AddSlots(0)
+	return rejected("Messages.Send")
+}
