@@ -18,6 +18,7 @@ import (
 var setFaults = []fault{
 	{"kill-leaders", 4, func(i *injection) { i.killAll(i.leaders) }},
 	{"kill-set", 3, func(i *injection) { i.killAll(i.setOf(i.victim)) }},
+	{"kill-set-long", 1, func(i *injection) { i.duration = long; i.killAll(i.setOf(i.victim)) }},
 	{"cut-from-sets", 5, func(i *injection) { i.cutFromSets(i.victim) }},
 	{"cut-set", 4, func(i *injection) { i.cutFromSets(i.setOf(i.victim)...) }},
 	{"kill-set-long", 1, func(i *injection) { i.duration = long; i.killAll(i.setOf(i.victim)) }},

@@ -82,6 +82,10 @@ func (at *Position) request(channel string) *protocol.SubscribeRequest {
 	return &protocol.SubscribeRequest{Channel: channel, Recover: true, Epoch: at.Epoch, Offset: at.Seq}
 }
 
+// channelDropped is the unsubscribe code for a channel that the server does not recover, for example because its
+// replica set is down. An SDK then fetches the missed events with Dialogs.Sync. A User reconnects instead.
+const channelDropped = 2001
+
 // readRare handles errors and connection and subscription replies, which are rare enough to decode
 // with the protocol library.
 func readRare(r *protocol.Reply, h Handler) error {
@@ -93,6 +97,9 @@ func readRare(r *protocol.Reply, h Handler) error {
 	}
 	if s := r.GetPush().GetSubscribe(); s != nil {
 		return h.Subscribed(Position{r.Push.Channel, s.Epoch, s.Offset}, nil)
+	}
+	if r.GetPush().GetUnsubscribe().GetCode() == channelDropped && r.Push.Channel == h.Channel() {
+		return fmt.Errorf("the server did not recover %s; %w", r.Push.Channel, ErrTryAgain)
 	}
 	if r.Push != nil {
 		return nil
