@@ -5,10 +5,10 @@ import "kith/gateway/wire"
 // dropRejected gives up a call or a message that an overloaded server did not run, and reports whether the
 // test may continue. The oracle reports a violation if such a message is delivered.
 func (u *User) dropRejected(id uint32, message []byte) bool {
-	rejected := u.conversation.config.Rejected
-	if rejected == nil || wire.ParseErrorMessage(string(message)).Code != "overloaded" {
+	if wire.ParseErrorMessage(string(message)).Code != "overloaded" || u.conversation.config.Rejected == nil {
 		return false
 	}
+	rejected := u.conversation.config.Rejected
 	if c, ok := u.calls[id]; ok {
 		delete(u.calls, id)
 		return rejected(c.method)
