@@ -1,11 +1,11 @@
 package simclient
 
-import "kith/gateway/wire"
+import "kith/actors/entity"
 
 // dropRejected gives up a call or a message that an overloaded server did not run, and reports whether the
 // test may continue. The oracle reports a violation if such a message is delivered.
-func (u *User) dropRejected(id uint32, message []byte) bool {
-	if wire.ParseErrorMessage(string(message)).Code != "overloaded" || u.conversation.config.Rejected == nil {
+func (u *User) dropRejected(id, code uint32) bool {
+	if code != entity.Overloaded.Wire() || u.conversation.config.Rejected == nil {
 		return false
 	}
 	rejected := u.conversation.config.Rejected
@@ -13,7 +13,7 @@ func (u *User) dropRejected(id uint32, message []byte) bool {
 		delete(u.calls, id)
 		return rejected(c.method)
 	}
-	if id < FirstID {
+	if id < FirstID || !rejected("Messages.Send") {
 		return false
 	}
 	sender, n := u.senderOf(id)
@@ -22,5 +22,5 @@ func (u *User) dropRejected(id uint32, message []byte) bool {
 	}
 	sender.unacked--
 	sender.AddSlots(0)
-	return rejected("Messages.Send")
+	return true
 }
