@@ -143,6 +143,9 @@ func TestHost_KeepsOrderPerEntity(t *testing.T) {
 			var last [counters]atomic.Uint64
 			var done sync.WaitGroup
 			for i := range calls {
+				if i == calls/2 { // Stay below minQueueLimit, above which a slow machine sheds load.
+					done.Wait()
+				}
 				counter := i * 7 % counters
 				call := c.call(fmt.Sprint("user", who), &DoRequest{CounterId: uint64(counter + 1), RequestId: fmt.Sprint(i), Acts: acts})
 				done.Add(1)
