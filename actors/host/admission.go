@@ -8,10 +8,10 @@ import (
 	"kith/actors/entity"
 )
 
-// admission sheds load when commands arrive faster than they finish. As in CoDel (RFC 8289), the server is
+// admissionControl sheds load when commands arrive faster than they finish. As in CoDel (RFC 8289), the server is
 // overloaded if even the fastest command of an interval was slow, so neither a burst nor a few slow entities
 // count. The queue is then limited to the work that the last interval finished. The zero value admits all calls.
-type admission struct {
+type admissionControl struct {
 	limit    atomic.Int64 // on Core.unreleased; 0 unless overloaded
 	finished atomic.Int64 // jobs released in this interval
 	anyFast  atomic.Bool  // one of them took less than targetDelay
@@ -28,14 +28,14 @@ const (
 )
 
 // observe records that a job was released after the given delay.
-func (a *admission) observe(delay time.Duration) {
+func (a *admissionControl) observe(delay time.Duration) {
 	if a.finished.Add(1); delay < targetDelay && !a.anyFast.Load() {
 		a.anyFast.Store(true)
 	}
 }
 
 // tick ends an interval.
-func (a *admission) tick() {
+func (a *admissionControl) tick() {
 	if finished, anyFast := a.finished.Swap(0), a.anyFast.Swap(false); anyFast || finished == 0 {
 		a.limit.Store(0)
 	} else {
@@ -44,7 +44,7 @@ func (a *admission) tick() {
 }
 
 // limitFor returns the number of unreleased jobs at which calls of m are rejected.
-func (a *admission) limitFor(m *entity.Method) int64 {
+func (a *admissionControl) limitFor(m *entity.Method) int64 {
 	switch limit := a.limit.Load(); {
 	case limit == 0, m.Urgent:
 		return math.MaxInt64

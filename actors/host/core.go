@@ -219,7 +219,7 @@ type Core struct {
 	sweeper       sweeper
 	deleter       tenantDeleter
 	throttle      throttle
-	admission     admission
+	admission     admissionControl
 	budgets       timeBudgets
 	unknown       sync.Map // unknown method names that have been logged
 }

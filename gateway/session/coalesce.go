@@ -23,8 +23,8 @@ const (
 	coalesceShare = 8
 
 	// In a conversation with more than promptTypingMembers, a typing indicator waits for the session's next
-	// write, or for the first Tick after typingDelay. Such indicators caused two thirds of the writes in
-	// kith load day.
+	// write, or for the first Tick after typingDelay. In kith load day, such indicators outnumber message
+	// deliveries.
 	promptTypingMembers = 16
 	typingDelay         = time.Second
 )

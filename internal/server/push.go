@@ -32,11 +32,11 @@ func (n *Node) pushService() service {
 // pushSets implements push.SetRouter.
 type pushSets struct {
 	node     *cluster.Node
-	dispatch func(shard uint16, all []push.Recipient) (struct{}, error)
+	dispatch func(shard uint16, all []push.DueDevices) (struct{}, error)
 }
 
 func (n *Node) newPushSets() pushSets {
-	return pushSets{n.Host, cluster.AtOwner(n.Host, "push", func(_ *host.Host, all []push.Recipient) (struct{}, error) {
+	return pushSets{n.Host, cluster.AtOwner(n.Host, "push", func(_ *host.Host, all []push.DueDevices) (struct{}, error) {
 		n.push.Dispatch(all...)
 		return struct{}{}, nil
 	})}
@@ -49,7 +49,7 @@ func (s pushSets) SetOf(user entity.Ref) (set uint16, own bool) {
 }
 
 // Forward implements push.SetRouter.
-func (s pushSets) Forward(set uint16, all []push.Recipient) error {
+func (s pushSets) Forward(set uint16, all []push.DueDevices) error {
 	_, err := s.dispatch(set, all)
 	return err
 }

@@ -196,7 +196,7 @@ func (w *Worker) tellPage(of entity.Ref, news *pb.PushLogRange, users []string) 
 	for i, user := range users {
 		results[i] = w.start(of.Tenant, user, &pb.EnqueuePushRequest{ConversationId: of.ID, News: news})
 	}
-	var due []Recipient
+	var due []DueDevices
 	for i, user := range users {
 		switch owed, err := await[*pb.EnqueuePushResponse](w, results[i]); {
 		case transient(err):
@@ -205,7 +205,7 @@ func (w *Worker) tellPage(of entity.Ref, news *pb.PushLogRange, users []string) 
 			w.metrics.unread.Inc()
 		default:
 			w.metrics.slowed.Add(float64(owed.Slowed))
-			due = append(due, Recipient{Tenant: of.Tenant, User: user, Targets: owed.Due})
+			due = append(due, DueDevices{Tenant: of.Tenant, User: user, Targets: owed.Due})
 		}
 	}
 	w.route(due...)
@@ -216,7 +216,7 @@ func (w *Worker) tellPage(of entity.Ref, news *pb.PushLogRange, users []string) 
 func (w *Worker) sendDue(user entity.Ref) error {
 	due, err := await[*pb.DuePushResponse](w, w.start(user.Tenant, "", &pb.DuePushRequest{User: user.ID}))
 	if err == nil {
-		w.Dispatch(Recipient{Tenant: user.Tenant, User: due.UserId, Targets: due.Due})
+		w.Dispatch(DueDevices{Tenant: user.Tenant, User: due.UserId, Targets: due.Due})
 	}
 	return err
 }

@@ -41,7 +41,7 @@ func (w *Worker) NotifyMailbox(t entity.Tenant, user, device string) {
 	w.node.Submit(call, func(r entity.Result) {
 		if composed, _ := r.Reply.(*pb.ComposePushResponse); composed.GetTarget() != nil {
 			w.group.Go(func() {
-				w.route(Recipient{Tenant: t, User: user, Targets: []*pb.PushTarget{composed.Target}, Mailbox: true})
+				w.route(DueDevices{Tenant: t, User: user, Targets: []*pb.PushTarget{composed.Target}, Mailbox: true})
 			})
 		}
 	})
@@ -112,7 +112,7 @@ func (w *Worker) attempt(s *sender) *pb.RecordPushResultRequest {
 	if to := composed.Target; s.pool.key != poolKeyOf(s.deviceKey.tenant, to) {
 		// The device has switched providers. Dispatch again, so that the new provider does not use this
 		// pool's slots or affect its health.
-		w.Dispatch(Recipient{Tenant: s.deviceKey.tenant, User: s.user, Targets: []*pb.PushTarget{to}})
+		w.Dispatch(DueDevices{Tenant: s.deviceKey.tenant, User: s.user, Targets: []*pb.PushTarget{to}})
 		return nil
 	}
 	report := &pb.RecordPushResultRequest{DeviceId: s.device, Notice: composed.Notice, TokenTurn: composed.TokenTurn}

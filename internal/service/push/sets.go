@@ -15,11 +15,11 @@ type SetRouter interface {
 	// SetOf returns the ID of a user's set, and whether this node belongs to it.
 	SetOf(user entity.Ref) (set uint16, own bool)
 	// Forward calls Worker.Dispatch on a set's leader, and waits for it.
-	Forward(set uint16, all []Recipient) error
+	Forward(set uint16, all []DueDevices) error
 }
 
-// Recipient lists a user's devices that have a notification to send.
-type Recipient struct {
+// DueDevices lists a user's devices that have a notification to send.
+type DueDevices struct {
 	Tenant  entity.Tenant
 	User    string
 	Targets []*pb.PushTarget
@@ -27,28 +27,28 @@ type Recipient struct {
 }
 
 // Dispatch starts a sender on this node for each device that has none. It does nothing before Serve.
-func (w *Worker) Dispatch(all ...Recipient) {
+func (w *Worker) Dispatch(all ...DueDevices) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.node == nil {
 		return
 	}
-	for _, r := range all {
-		for _, target := range r.Targets {
-			w.startSender(deviceKey{tenant: r.Tenant, user: r.User, device: target.DeviceId, mailbox: r.Mailbox}, target)
+	for _, due := range all {
+		for _, target := range due.Targets {
+			w.startSender(deviceKey{tenant: due.Tenant, user: due.User, device: target.DeviceId, mailbox: due.Mailbox}, target)
 		}
 	}
 }
 
 // route dispatches notifications in their users' sets, with one call per set. If a call fails, the users'
 // timers retry the stored notifications.
-func (w *Worker) route(all ...Recipient) {
-	bySet := map[uint16][]Recipient{}
-	for _, r := range all {
-		if set, own := w.setOf(r); own {
-			w.Dispatch(r)
-		} else if len(r.Targets) > 0 {
-			bySet[set] = append(bySet[set], r)
+func (w *Worker) route(all ...DueDevices) {
+	bySet := map[uint16][]DueDevices{}
+	for _, due := range all {
+		if set, own := w.setOf(due); own {
+			w.Dispatch(due)
+		} else if len(due.Targets) > 0 {
+			bySet[set] = append(bySet[set], due)
 		}
 	}
 	var calls sync.WaitGroup
@@ -62,9 +62,9 @@ func (w *Worker) route(all ...Recipient) {
 	calls.Wait()
 }
 
-func (w *Worker) setOf(r Recipient) (set uint16, own bool) {
+func (w *Worker) setOf(due DueDevices) (set uint16, own bool) {
 	if w.deps.Sets == nil {
 		return 0, true
 	}
-	return w.deps.Sets.SetOf(entity.User(r.Tenant, r.User))
+	return w.deps.Sets.SetOf(entity.User(due.Tenant, due.User))
 }
