@@ -79,8 +79,15 @@ browserTest('signing out without a network ends the other tabs, too', async (fix
   await ann.page.getByRole('link', { name: 'Settings' }).click();
   await ann.page.getByRole('button', { name: 'Sign out', exact: true }).click();
   ann.link.cut();
-  await ann.page.locator('dialog').getByRole('button', { name: 'Sign out' }).click();
+  await Promise.all([
+    ann.page.waitForRequest((request) => request.isNavigationRequest()),
+    ann.page.locator('dialog').getByRole('button', { name: 'Sign out' }).click(),
+  ]);
   await other.getByRole('navigation', { name: 'Kith' }).waitFor({ state: 'detached' });
+  // Tabs share a connection pool. End their requests, or the next navigation could get a connection that was reset.
+  await ann.closesPage();
+  ann.page = other;
+  await other.goto('about:blank');
   ann.link.restore();
   for (const page of [other, away]) {
     await page.goto(`${ann.link.url}/?again`);
