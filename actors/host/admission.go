@@ -1,27 +1,33 @@
 package host
 
 import (
-	"math"
 	"sync/atomic"
 	"time"
 
 	"kith/actors/entity"
 )
 
-// admissionControl sheds load when commands arrive faster than they finish. As in CoDel (RFC 8289), the server is
-// overloaded if even the fastest command of an interval was slow, so neither a burst nor a few slow entities
-// count. The queue is then limited to the work that the last interval finished. The zero value admits all calls.
+// admissionControl sheds load when commands arrive faster than they finish. The server is overloaded if nearly all
+// jobs of an interval were slow, so neither a burst nor a few slow entities count; compare CoDel (RFC 8289). The
+// queue is then limited to the work that the last interval finished. Once it overflows, it is kept much shorter,
+// until an interval passes without an overflow. The zero value admits all calls.
 type admissionControl struct {
-	limit    atomic.Int64 // on Core.unreleased; 0 unless overloaded
-	finished atomic.Int64 // jobs released in this interval
-	anyFast  atomic.Bool  // one of them took less than targetDelay
+	limit      atomic.Int64 // on Core.unreleased; 0 unless overloaded
+	finished   atomic.Int64 // jobs released in this interval
+	fast       atomic.Int64 // how many of them took less than targetDelay
+	overflowed atomic.Bool  // a call reached the limit in this interval
 }
 
 const (
 	// targetDelay is the time from a job's arrival to its release above which it counts as slow.
 	targetDelay = 100 * time.Millisecond
+	// minFastPercent is the share of fast jobs below which the server is overloaded. Some jobs are always fast,
+	// because they join a mailbox whose turn is near.
+	minFastPercent = 10
 	// minQueueLimit keeps commits large, and keeps a slow disk from causing rejections at low load.
 	minQueueLimit = 4096
+	// overflowShare shortens an overflowing queue to 1/overflowShare of an interval's work.
+	overflowShare = 4
 	// pacedShare limits paced calls, such as typing indicators, to the first 1/pacedShare of the queue. They
 	// are rejected first, because clients repeat them anyway.
 	pacedShare = 8
@@ -29,28 +35,32 @@ const (
 
 // observe records that a job was released after the given delay.
 func (a *admissionControl) observe(delay time.Duration) {
-	if a.finished.Add(1); delay < targetDelay && !a.anyFast.Load() {
-		a.anyFast.Store(true)
+	if a.finished.Add(1); delay < targetDelay {
+		a.fast.Add(1)
 	}
 }
 
 // tick ends an interval.
 func (a *admissionControl) tick() {
-	if finished, anyFast := a.finished.Swap(0), a.anyFast.Swap(false); anyFast || finished == 0 {
+	switch finished, fast := a.finished.Swap(0), a.fast.Swap(0); {
+	case a.overflowed.Swap(false):
+		a.limit.Store(max(minQueueLimit, finished/overflowShare))
+	case 100*fast >= minFastPercent*finished:
 		a.limit.Store(0)
-	} else {
+	default:
 		a.limit.Store(max(minQueueLimit, finished))
 	}
 }
 
-// limitFor returns the number of unreleased jobs at which calls of m are rejected.
-func (a *admissionControl) limitFor(m *entity.Method) int64 {
+// admit reports whether a call of m may join the given number of unreleased jobs.
+func (a *admissionControl) admit(m *entity.Method, queued int64) bool {
 	switch limit := a.limit.Load(); {
 	case limit == 0, m.Urgent:
-		return math.MaxInt64
-	case m.Pace != 0:
-		return limit / pacedShare
+		return true
+	case queued >= limit:
+		a.overflowed.Store(true)
+		return false
 	default:
-		return limit
+		return m.Pace == 0 || queued < limit/pacedShare
 	}
 }

@@ -1,6 +1,7 @@
 package host
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -26,6 +27,7 @@ func TestAdmission_LimitsOnlyStandingQueue(t *testing.T) {
 	}{
 		{"idle", nil, burst, burst},
 		{"some slow commands", []time.Duration{time.Second, 0}, burst, burst},
+		{"one fast command", append(slices.Repeat([]time.Duration{targetDelay}, 20), 0), minQueueLimit / pacedShare, minQueueLimit},
 		{"only slow commands", []time.Duration{targetDelay}, minQueueLimit / pacedShare, minQueueLimit},
 	} {
 		for pace, want := range map[time.Duration]int{time.Second: c.paced, 0: c.admitted} {
@@ -45,6 +47,10 @@ func TestAdmission_LimitsOnlyStandingQueue(t *testing.T) {
 				t.Errorf("%s, pace %v: admitted %d calls, want %d", c.name, pace, got, want)
 			}
 			n.settle()
+			n.Tick()
+			if limited, overflowed := n.admission.limit.Load() != 0, want == minQueueLimit; limited != overflowed {
+				t.Errorf("%s, pace %v: limited = %v after fast commands, want %v", c.name, pace, limited, overflowed)
+			}
 			if n.Tick(); n.admission.limit.Load() != 0 {
 				t.Errorf("%s: the limit outlasts the overload", c.name)
 			}

@@ -308,10 +308,10 @@ func (c *Core) command(j *Job) (r entity.Result, now bool) {
 		return entity.Result{Reply: call.Method.NewReply()}, true
 	}
 	c.startTimeline(j)
-	switch {
+	switch queued := c.unreleased.Load(); {
 	case c.full() && !call.Method.Frees:
 		r = c.overloaded(errDiskNearlyFull)
-	case c.unreleased.Load() >= min(int64(c.MaxUnreleased), c.admission.limitFor(call.Method)) || c.bytes.Load() >= c.MaxUnreleasedBytes:
+	case !c.admission.admit(call.Method, queued) || queued >= int64(c.MaxUnreleased) || c.bytes.Load() >= c.MaxUnreleasedBytes:
 		r = c.overloaded(entity.ErrServerOverloaded)
 	case call.Method.Yields && c.outbox.behind(call.To), !c.post(call.To, j, c.MaxMailbox):
 		r = c.overloaded(errEntityBusy)

@@ -211,6 +211,12 @@ func (s *Session) finishRefresh(id uint32, lease auth.Lease, err *entity.Error) 
 	}
 }
 
+// An Admitter is a Conn that rejects calls when its transport is overloaded.
+type Admitter interface {
+	// Admit reports whether a call of m may run. It must be safe for concurrent use.
+	Admit(m *entity.Method) bool
+}
+
 // rpc calls a method. m is nil if there is no such method.
 func (s *Session) rpc(id uint32, m *entity.Method, data []byte) {
 	if s.keyStatus.Load().Revoked() { // Do not wait for the next Tick.
@@ -224,6 +230,10 @@ func (s *Session) rpc(id uint32, m *entity.Method, data []byte) {
 	if s.hub.Requests.TakeTenant(s.caller.Tenant, m.IsEssential(), s.hub.Now()) > 0 {
 		// This does not count toward maxRefusals, because other users may have caused it.
 		s.answer(id, m, entity.Result{Err: ratelimit.ErrTenantRateLimited})
+		return
+	}
+	if conn, ok := s.conn.(Admitter); ok && !conn.Admit(m) {
+		s.answer(id, m, entity.Result{Err: entity.ErrServerOverloaded})
 		return
 	}
 	body := m.New()

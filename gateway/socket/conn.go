@@ -38,7 +38,7 @@ const (
 	phaseClosed
 )
 
-// A conn is a client connection. All methods except Dirty must be called on its event loop.
+// A conn is a client connection. All methods except Dirty and Admit must be called on its event loop.
 type conn struct {
 	gnet            gnet.Conn
 	loop            *loop

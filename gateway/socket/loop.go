@@ -15,12 +15,13 @@ import (
 
 // A loop is one of gnet's event loops, with its connections.
 type loop struct {
-	server *Server
-	gnet   gnet.EventLoop
+	server  *Server
+	gnet    gnet.EventLoop
+	shedder loadShedder
 
 	count    atomic.Int32 // number of connections
 	hasDirty atomic.Bool
-	woken    atomic.Bool // Run is scheduled
+	woken    atomic.Bool // Run is scheduled, running, or paused for reads
 	ticked   atomic.Bool // there was a tick since the last Run
 	retries  atomic.Bool // stalled connections are due for a retry
 
@@ -72,7 +73,9 @@ func (l *loop) remove(c *conn) {
 // Run does the loop's pending work. It implements gnet.Runnable and runs on the loop.
 func (l *loop) Run(context.Context) error {
 	defer l.server.recoverPanic()
-	l.woken.Store(false) // New work from here on schedules another Run.
+	began := time.Now()
+	defer l.finishRun(began)
+	l.shedder.beginRound(began)
 	if l.retries.Swap(false) {
 		l.retry()
 	}
@@ -85,6 +88,28 @@ func (l *loop) Run(context.Context) error {
 	}
 	l.flushDirty()
 	return nil
+}
+
+// gnet polls sockets only when its task queue is empty, so back-to-back Runs would starve reads. A Run that takes
+// at least longRun is therefore followed by readPause without one (kith load day --overload).
+const (
+	longRun   = 500 * time.Microsecond
+	readPause = 500 * time.Microsecond
+)
+
+// finishRun allows the next Run, after a pause if this one was long.
+func (l *loop) finishRun(began time.Time) {
+	if time.Since(began) < longRun {
+		l.allowRun()
+	} else {
+		time.AfterFunc(readPause, l.allowRun)
+	}
+}
+
+func (l *loop) allowRun() {
+	if l.woken.Store(false); l.hasDirty.Load() || l.ticked.Load() || l.retries.Load() {
+		l.wake()
+	}
 }
 
 // flushDirty writes the queue of each dirty connection.

@@ -14,6 +14,7 @@ type metrics struct {
 	badRecords  prometheus.Counter
 	writes      prometheus.Counter
 	stalled     prometheus.Counter
+	overloaded  prometheus.Counter
 	panics      prometheus.Counter
 }
 
@@ -33,8 +34,9 @@ func newMetrics(r prometheus.Registerer) *metrics {
 		badRecords:  prometheus.NewCounter(options("tls_garbled_total", "TLS connections that ended with a decryption error or without a clean TLS shutdown.")),
 		writes:      prometheus.NewCounter(options("writes_total", "Socket writes. Compare with frames_out_total to measure batching.")),
 		stalled:     prometheus.NewCounter(options("writes_stalled_total", "Writes that left unsent data because the socket was full.")),
+		overloaded:  prometheus.NewCounter(options("overloaded_total", "Calls rejected because an event loop was behind.")),
 		panics:      prometheus.NewCounter(options("connection_panics_total", "Panics in the gateway. Each closes at most one connection.")),
 	}
-	r.MustRegister(m.connections, m.accepted, m.overCap, m.evicted, m.bytesIn, m.refused, m.timedOut, m.tlsFailures, m.badRecords, m.writes, m.stalled, m.panics)
+	r.MustRegister(m.connections, m.accepted, m.overCap, m.evicted, m.bytesIn, m.refused, m.timedOut, m.tlsFailures, m.badRecords, m.writes, m.stalled, m.overloaded, m.panics)
 	return m
 }

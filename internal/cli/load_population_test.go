@@ -54,6 +54,15 @@ func TestLoadDay_DeliversToReturningUsers(t *testing.T) {
 	}
 }
 
+func TestLoadDay_OverloadReportsRecovery(t *testing.T) {
+	t.Parallel()
+	server := startServer(t, t.TempDir(), "tenants.demo.profile=bench").loadTarget(t)
+	figure := runShortLoad(t, server, "day", loadtest.Day, "--users=20", "--rate=40", "--churn=20", "--away=50ms", "--members=10", "--history=1", "--overload")
+	if figure("acked") == 0 || figure("backlog_cleared") == 0 {
+		t.Errorf("%v acknowledged, backlog cleared in %v s", figure("acked"), figure("backlog_cleared"))
+	}
+}
+
 // rejectingProxy returns the address of a proxy that closes the connections with some numbers at once.
 func rejectingProxy(t *testing.T, to string, from, through int) string {
 	ln, err := net.Listen("tcp", "127.0.0.1:0")

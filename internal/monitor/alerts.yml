@@ -73,7 +73,7 @@ groups:
         annotations: {summary: "The p99 send latency exceeds 50 ms. Run kith top for a diagnosis."}
 
       - alert: KithOverloaded
-        expr: rate(kith_host_overloaded_total[5m]) > 0
+        expr: rate(kith_host_overloaded_total[5m]) > 0 or rate(kith_gateway_overloaded_total[5m]) > 0
         for: 10m
         labels: {severity: warning}
         annotations: {summary: "The server is overloaded and has been rejecting calls for 10 minutes."}

@@ -57,7 +57,9 @@ var sources = []struct {
 	{Stalls, "kith_storage_write_stalls_total", increase},
 	{Commands, "kith_host_group_outcomes", rate},
 	{Waiting, "kith_host_unreleased", level},
-	{Overloaded, "kith_host_overloaded_total", increase},
+	{Overloaded, "kith_host_overloaded_total", func(r snapshot, metric string) float64 {
+		return increase(r, metric) + increase(r, "kith_gateway_overloaded_total")
+	}},
 	{CoresUsed, "process_cpu_seconds_total", rate},
 	{Cores, "go_sched_gomaxprocs_threads", level},
 	{CoresIdle, idleSeconds, rate},

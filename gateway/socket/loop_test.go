@@ -1,0 +1,35 @@
+package socket
+
+import (
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"kith/gateway/wire"
+)
+
+func TestLoop_ReadsWhileAlwaysBusy(t *testing.T) {
+	var busy atomic.Pointer[Server]
+	var runs atomic.Int32
+	fx := newFixture(t, func(c *Config) {
+		c.Loops = 1
+		c.Now = func() time.Time { // Each Run reads the clock, and so receives more work before it ends.
+			if s := busy.Load(); s != nil {
+				runs.Add(1)
+				s.tickLoops()
+				time.Sleep(longRun)
+			}
+			return time.Now()
+		}
+	})
+	ann := fx.welcome("ann", "")
+	busy.Store(fx.server)
+	defer busy.Store(nil)
+	for runs.Load() < 10 {
+		time.Sleep(longRun)
+	}
+	ann.write(frame(wire.Ping, ""))
+	if op, b := ann.frame(); op != wire.Pong {
+		t.Errorf("got frame %v %q, want a pong", op, b)
+	}
+}
