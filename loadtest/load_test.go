@@ -284,7 +284,7 @@ func TestEcho_ForwardsMessages(t *testing.T) {
 	at := make(chan string, 1)
 	over := make(chan error, 1)
 	go func() { // Until end is closed.
-		over <- echo.Serve(func(address string) error { at <- address; return nil }, until)
+		over <- echo.Serve(func(address string) error { at <- address; return nil }, until, t.TempDir())
 	}()
 	p := plan(20)
 	p.Codec = simclient.Echo{}

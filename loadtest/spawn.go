@@ -209,10 +209,10 @@ func tokensOf(tenant, data string, settings []string) (func(user string) (string
 	}, nil
 }
 
-// SpawnEcho starts an echo server with `program load echo-server`.
-func SpawnEcho(ctx context.Context, program string) (*Child, error) {
+// SpawnEcho starts an echo server with `program load echo-server`. For syncDir, see echo.Serve.
+func SpawnEcho(ctx context.Context, program, syncDir string) (*Child, error) {
 	var ready struct{ Address string }
-	c, err := start(ctx, &ready, program, "load", "echo-server")
+	c, err := start(ctx, &ready, program, "load", "echo-server", "--sync-dir="+syncDir)
 	if err != nil {
 		return nil, fmt.Errorf("start an echo server: %w", err)
 	}

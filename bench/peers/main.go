@@ -27,7 +27,7 @@ import (
 type commandLine struct {
 	Out     string   `placeholder:"NAME" help:"Also write NAME.md, NAME.json and NAME.svg."`
 	Servers []string `placeholder:"KEY" help:"Servers to test: ${servers}. Default: all installed servers."`
-	Loads   []string `placeholder:"KEY" help:"Workloads to run: direct-1, direct-8, group, idle."`
+	Loads   []string `placeholder:"KEY" help:"Workloads to run: steady, direct-1, direct-8, group, idle."`
 	Dir     string   `type:"existingdir" placeholder:"DIR" help:"Directory for the servers' data, on the disk under test. Default: the system's temporary directory."`
 	Kith    string   `default:"kith" placeholder:"PROGRAM" help:"Kith binary to test. Default: the binary that started this command."`
 	compare.Sizes

@@ -24,7 +24,7 @@ func TestCompare_RunsWithoutPeers(t *testing.T) {
 	}
 	t.Setenv("PATH", t.TempDir())
 	name, out := filepath.Join(t.TempDir(), "result"), &bytes.Buffer{}
-	args := strings.Fields("--rounds 1 --loads direct-8,group,idle --warmup 0s --pause 0s --users 4 --members 4 --senders 2 --connections 6")
+	args := strings.Fields("--rounds 1 --loads steady,direct-8,group,idle --warmup 0s --pause 0s --users 4 --members 4 --senders 2 --connections 6")
 	// A busy machine may deliver nothing in a short round.
 	for _, duration := range []string{"300ms", "3s", "30s"} {
 		out.Reset()
@@ -40,8 +40,8 @@ func TestCompare_RunsWithoutPeers(t *testing.T) {
 	if err := json.Unmarshal(read(t, name+".json"), &c); err != nil {
 		t.Fatal(err)
 	}
-	if len(c.Entries) != 2 || len(c.Entries[0].Outcomes) != 3 || len(c.Entries[1].Outcomes) != 1 {
-		t.Fatalf("the comparison is\n%s\nwant Kith with all loads, and the echo with one", out)
+	if len(c.Entries) != 3 || len(c.Entries[0].Outcomes) != 4 || len(c.Entries[1].Outcomes) != 2 {
+		t.Fatalf("the comparison is\n%s\nwant Kith with all loads, and the echoes with two", out)
 	}
 	for _, e := range c.Entries {
 		for load, o := range e.Outcomes {

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"slices"
 	"strings"
@@ -480,7 +479,7 @@ func echoLoad(ctx context.Context, p loadtest.Plan) (report *loadtest.Report, er
 	if err != nil {
 		return nil, fmt.Errorf("locate the kith executable: %w", err)
 	}
-	child, err := loadtest.SpawnEcho(ctx, program)
+	child, err := loadtest.SpawnEcho(ctx, program, "")
 	if err != nil {
 		return nil, err
 	}
@@ -660,11 +659,13 @@ func (c *loadFlags) running() (*loadtest.Server, error) {
 }
 
 // EchoServerCmd runs the echo server that load tests use as a baseline.
-type EchoServerCmd struct{}
+type EchoServerCmd struct {
+	SyncDir string `placeholder:"DIR" help:"Sync each message to a file in this directory before forwarding it."`
+}
 
 // Run serves until standard input ends.
-func (*EchoServerCmd) Run() error {
+func (c *EchoServerCmd) Run() error {
 	return echo.Serve(func(address string) error {
 		return json.NewEncoder(os.Stdout).Encode(map[string]string{"address": address})
-	}, io.Reader(os.Stdin))
+	}, os.Stdin, c.SyncDir)
 }

@@ -12,6 +12,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"os"
 
 	"github.com/panjf2000/gnet/v2"
 )
@@ -61,6 +62,7 @@ func AppendHello(dst []byte, pair uint32, side byte) []byte {
 type server struct {
 	gnet.BuiltinEventEngine
 	pairs map[uint32]*pair
+	log   *os.File // nil unless messages are synced
 }
 
 // A pair is the connections of two users. A connection is nil until its user has connected.
@@ -78,12 +80,24 @@ type userConn struct {
 
 // Serve listens on a free loopback port and passes the address to ready. It returns when until reaches
 // EOF, so that the server never outlives its parent process.
-func Serve(ready func(address string) error, until io.Reader) (err error) {
+//
+// If syncDir is not empty, each read's messages are appended to a file there and synced before they are forwarded.
+func Serve(ready func(address string) error, until io.Reader, syncDir string) (err error) {
+	s := &server{pairs: map[uint32]*pair{}}
+	if syncDir != "" {
+		if s.log, err = os.CreateTemp(syncDir, "kith-echo-"); err != nil {
+			return err
+		}
+		defer func() { err = errors.Join(err, s.log.Close()) }()
+		if err := os.Remove(s.log.Name()); err != nil { // Leave nothing behind if the process is killed.
+			return err
+		}
+	}
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		return fmt.Errorf("listen: %w", err)
 	}
-	loop, err := Loop(&server{pairs: map[uint32]*pair{}})
+	loop, err := Loop(s)
 	if err != nil {
 		return errors.Join(err, ln.Close())
 	}
@@ -137,10 +151,19 @@ func (s *server) OnTraffic(c gnet.Conn) gnet.Action {
 	if _, err := c.Discard(taken); err != nil {
 		return gnet.Close
 	}
-	if me == nil || me.flush() != nil {
+	if me == nil || s.persist(me.told) != nil || me.flush() != nil {
 		return gnet.Close
 	}
 	return gnet.None
+}
+
+// persist makes messages durable, if the server has a log.
+func (s *server) persist(messages []byte) error {
+	if s.log == nil || len(messages) == 0 {
+		return nil
+	}
+	_, err := s.log.Write(messages)
+	return errors.Join(err, s.log.Sync())
 }
 
 // assign attaches a connection to the pair named in its Hello frame.

@@ -18,6 +18,7 @@ type Sizes struct {
 	Warmup      time.Duration `default:"1s" help:"Warm-up time before each measurement."`
 	Size        int           `default:"128" help:"Message text size in bytes."`
 	Users       int           `default:"400" help:"Number of users in the direct workloads."`
+	Rate        int           `default:"200" help:"Messages per second in the steady workload."`
 	Members     int           `default:"1000" help:"Number of group members."`
 	Senders     int           `default:"10" help:"Number of group members who send."`
 	IdleRounds  int           `default:"1" help:"Rounds per server for the slower idle workload."`
@@ -53,7 +54,7 @@ func (s Sizes) Loads() ([]Load, error) {
 	group, idle := talking, loadtest.Plan{Kind: "idle", Connections: s.Connections, Warmup: s.Pause, Size: s.Size}
 	group.Kind, group.Members, group.Senders = "group", s.Members, s.Senders
 	members := result.Number(float64(s.Members))
-	return []Load{s.direct(talking, 1), s.direct(talking, 8), {
+	return []Load{s.steady(talking), s.direct(talking, 1), s.direct(talking, 8), {
 		Key: "group", Title: fmt.Sprintf("Group of %s with %d senders", members, s.Senders), Plan: group.String(), Rounds: s.Rounds,
 		plan: group, run: loadtest.Group, columns: []column{
 			{"cpu_per_delivery", "CPU per delivery", result.Lower, "CPU per delivery, group of " + members},
@@ -78,10 +79,21 @@ func (s Sizes) check() error {
 		return exit.Errorf(exit.Usage, "--size must be between %d and %d", oracle.MinTextBytes, loadtest.MaxSize)
 	case s.Users < 2 || s.Users%2 != 0:
 		return exit.Errorf(exit.Usage, "--users must be even and at least 2")
+	case s.Rate < 1 || s.Rate > loadtest.MaxRate:
+		return exit.Errorf(exit.Usage, "--rate must be between 1 and %d", loadtest.MaxRate)
 	case s.Members < 3 || s.Connections < 3 || s.Senders < 1 || s.Senders > s.Members:
 		return exit.Errorf(exit.Usage, "--members and --connections must be at least 3, and --senders must be between 1 and --members")
 	}
 	return loadtest.CheckConnectionLimit(max(s.Users, s.Members, s.Connections))
+}
+
+// steady returns the direct workload as an open loop. At an ordinary rate, messages share no system calls.
+func (s Sizes) steady(p loadtest.Plan) Load {
+	p.Rate = s.Rate
+	l, rate := s.direct(p, 1), result.Number(float64(s.Rate))+" per second"
+	l.Key, l.Title = "steady", fmt.Sprintf("%s users in pairs, %s", result.Number(float64(s.Users)), rate)
+	l.columns[0].headline = "CPU per message, " + rate
+	return l
 }
 
 func (s Sizes) direct(p loadtest.Plan, inFlight int) Load {

@@ -53,7 +53,7 @@ const KithKey = "kith"
 // All returns the supported servers in report order. kith is the path of the Kith binary, which also
 // provides the echo server.
 func All(kith string) []Kind {
-	return []Kind{kithKind(kith), wukong(), tinode(), ejabberd(), nats(true), nats(false), centrifugo(), mosquitto(), echo(kith)}
+	return []Kind{kithKind(kith), wukong(), tinode(), ejabberd(), nats(true), nats(false), centrifugo(), mosquitto(), echo(kith, true), echo(kith, false)}
 }
 
 // spareConnections leaves room for the connections that create the group and verify history.
@@ -76,19 +76,28 @@ func kithKind(program string) Kind {
 	}
 }
 
-func echo(program string) Kind {
-	return Kind{
+func echo(program string, synced bool) Kind {
+	k := Kind{
 		Key: "echo", Name: "bare echo", OnlyPairs: true,
 		SetUp:   "A single event loop that only forwards and acknowledges messages. It shows the baseline cost of socket I/O.",
 		Version: versionOf(program, "--version"),
-		Start: func(ctx context.Context, _ Options) (*Handle, error) {
-			child, err := loadtest.SpawnEcho(ctx, program)
+		Start: func(ctx context.Context, o Options) (*Handle, error) {
+			var syncDir string
+			if synced {
+				syncDir = cmp.Or(o.Dir, os.TempDir())
+			}
+			child, err := loadtest.SpawnEcho(ctx, program, syncDir)
 			if err != nil {
 				return nil, err
 			}
 			return &Handle{&child.Server, simclient.Echo{}, child.Stop}, nil
 		},
 	}
+	if synced {
+		k.Key, k.Name, k.Durable = "echo-sync", "bare echo, synced", true
+		k.SetUp = "The bare echo, which first appends the messages of each socket read to a file, and fsyncs it."
+	}
+	return k
 }
 
 // clientConfig tells a load how to connect to a running peer.
