@@ -139,7 +139,9 @@ func (v *View) Scan(lower, upper []byte, reverse bool, yield func(key, val []byt
 
 // walk yields the rows within the iterator's bounds.
 func walk(it *pebble.Iterator, reverse bool, yield func(key, val []byte) bool) error {
-	first, next := it.First, it.Next
+	// A key is its own prefix, so NextPrefix is Next, except that it seeks past a row's old versions instead of
+	// visiting each of them (kith load push --members 450).
+	first, next := it.First, it.NextPrefix
 	if reverse {
 		first, next = it.Last, it.Prev
 	}

@@ -30,8 +30,6 @@ type prefetchLimit struct {
 var (
 	// queryPrefetch covers the rows of two members (600 bytes) and a few more.
 	queryPrefetch = prefetchLimit{rows: 12, perTable: 2, bytes: 1 << 10}
-	// logStatePrefetch covers the range from a log's Origin row to the first feature row.
-	logStatePrefetch = prefetchLimit{rows: 4, perTable: 2, bytes: 1 << 10}
 	// loadPrefetch also covers the kernel's rows: timers and a day of stored replies.
 	loadPrefetch = prefetchLimit{rows: 32, perTable: 8, bytes: 4 << 10}
 )

@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"runtime"
 	"runtime/debug"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -25,6 +26,7 @@ type Host struct {
 	onCommitError func(error)
 
 	system           *actor.ActorSystem
+	props            *actor.Props // shared by all actors
 	workers          *dispatcher
 	wake             chan struct{}
 	durable          chan *Group
@@ -48,6 +50,9 @@ const (
 	// turnsPerWorker is how many jobs of one entity run in a row before another worker
 	// is started for the entity that has waited longest.
 	turnsPerWorker = 64
+	// registryBuckets replaces protoactor's 1,024 buckets of 32 maps, which keep 10 MB once each map has held an
+	// actor (kith load idle). This loses the entries of protoactor's own two processes, which nothing looks up.
+	registryBuckets = 4
 )
 
 // Start opens a single node on a store and runs it until Stop. It overrides cfg.Scheduler. cfg.Clock
@@ -79,6 +84,10 @@ func (r *Reader) Lead(log ReplicatedLog, lost func(error)) (*Host, error) {
 		durable: make(chan *Group, 1), // One group is released while the next one syncs.
 	}
 	h.workers = newDispatcher(&h.running)
+	h.props = actor.PropsFromProducer(func() actor.Actor { return &entityActor{workers: h.workers} },
+		actor.WithDispatcher(h.workers), actor.WithMailbox(actor.UnboundedLockfree()))
+	registry := h.system.ProcessRegistry.LocalPIDs
+	registry.LocalPIDs = slices.Clone(registry.LocalPIDs[:registryBuckets])
 	core, err := r.NewCore(actorScheduler{h}, log)
 	if h.Core = core; err != nil {
 		cancel()
@@ -213,14 +222,13 @@ func (h *Host) tick(ctx context.Context) {
 type actorScheduler struct{ *Host }
 
 // Spawn starts an actor for the entity.
-func (a actorScheduler) Spawn(b *Activation) {
-	props := actor.PropsFromProducer(func() actor.Actor { return &entityActor{activation: b, workers: a.workers} },
-		actor.WithDispatcher(a.workers), actor.WithMailbox(actor.UnboundedLockfree()))
-	b.Handle = a.system.Root.Spawn(props)
-}
+func (a actorScheduler) Spawn(b *Activation) { b.Handle = a.system.Root.Spawn(a.props) }
 
 // Send puts a job into the entity's mailbox.
-func (a actorScheduler) Send(b *Activation, j *Job) { a.system.Root.Send(b.Handle.(*actor.PID), j) }
+func (a actorScheduler) Send(b *Activation, j *Job) {
+	j.receiver = b
+	a.system.Root.Send(b.Handle.(*actor.PID), j)
+}
 
 // Stop ends the actor of an activation that has no jobs left. Messages that were sent after a stop
 // would be lost.
@@ -244,9 +252,8 @@ func (actorScheduler) After(d time.Duration, f func()) func() bool { return time
 
 // entityActor runs the jobs of one activation.
 type entityActor struct {
-	activation *Activation
-	workers    *dispatcher
-	ran        int
+	workers *dispatcher
+	ran     int
 }
 
 // Receive runs a job. The kernel recovers panics in features, so a panic here means a broken host
@@ -256,12 +263,13 @@ func (t *entityActor) Receive(ctx actor.Context) {
 	if !ok {
 		return
 	}
+	receiver := j.receiver
 	defer func() {
 		if p := recover(); p != nil {
-			t.activation.core.Fatal(fmt.Errorf("the host panicked: %v\n%s", p, debug.Stack()))
+			receiver.core.Fatal(fmt.Errorf("the host panicked: %v\n%s", p, debug.Stack()))
 		}
 	}()
-	t.activation.Run(j)
+	receiver.Run(j)
 	if t.ran++; t.ran%turnsPerWorker == 0 {
 		t.workers.addWorker()
 	}

@@ -117,7 +117,7 @@ func NewInternal(deps InternalDeps) (*InternalServer, error) {
 	return i, nil
 }
 
-// metricsPage serves /metrics. A full scrape costs 16 ms of CPU, mostly for per-method histograms, so load
+// metricsPage serves /metrics. A full scrape costs up to 16 ms of CPU, mostly for per-method histograms, so load
 // tests that poll every second use ?brief. promhttp's name[] filter is no substitute: it still gathers
 // everything, and takes 7 ms.
 func metricsPage(all, brief prometheus.Gatherer) fasthttp.RequestHandler {

@@ -62,5 +62,5 @@ func newMetrics(r prometheus.Registerer) (*metrics, error) {
 
 func (m *metrics) countResponse(r *route, status int, took time.Duration) {
 	m.requests.WithLabelValues(r.Name, strconv.Itoa(status)).Inc()
-	r.latency.Observe(took.Seconds())
+	m.latency.WithLabelValues(r.Name).Observe(took.Seconds())
 }

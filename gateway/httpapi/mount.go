@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/prometheus/client_golang/prometheus"
 	"github.com/valyala/fasthttp"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
@@ -85,10 +84,8 @@ func (s *Server) Mount(routes ...Route) error {
 // A route is a mounted Route.
 type route struct {
 	Route
-	chain   HandlerFunc // the steps that Route lists
-	pattern pattern
-	latency prometheus.Observer
-
+	chain     HandlerFunc // the steps that Route lists
+	pattern   pattern
 	method    *entity.Method               // supplies the access rules; may be nil
 	requestID protoreflect.FieldDescriptor // nil unless the route is an API method with a request_id
 }
@@ -111,7 +108,7 @@ func (s *Server) newRoute(r Route, rules *entity.Method) *route {
 	if r.Middleware != nil {
 		chain = r.Middleware(chain)
 	}
-	return &route{Route: r, chain: chain, method: rules, latency: s.metrics.latency.WithLabelValues(r.Name)}
+	return &route{Route: r, chain: chain, method: rules}
 }
 
 // A routeTable is immutable, so requests read it without a lock.

@@ -62,9 +62,11 @@ func (s *Session) unlockAfterDelivery(u urgency) {
 		s.unlock()
 		return
 	}
-	if u == flushEventually && s.out.flushBy == 0 {
-		s.out.flushBy = s.hub.Now().Add(typingDelay).UnixMilli()
-		s.schedule()
+	if u == flushEventually && !s.out.notified && !s.out.delayed {
+		if s.out.postponed = int32(len(s.out.buf.b)); s.out.flushBy == 0 {
+			s.out.flushBy = s.hub.Now().Add(typingDelay).UnixMilli()
+			s.schedule()
+		}
 	}
 	begins := u == flushSoon && !s.out.delayed && !s.out.notified
 	s.out.delayed = s.out.delayed || begins

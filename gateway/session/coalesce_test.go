@@ -99,6 +99,17 @@ func TestCoalesce_DelaysTypingOnlyInLargerGroups(t *testing.T) {
 	}
 }
 
+func TestCoalesce_IncomingFrameDoesNotFlushTyping(t *testing.T) {
+	fx, group, lines, _ := largeAudience(t)
+	publishTyping(fx, group, lines)
+	s := lines[0].session
+	s.pong()
+	s.Flush() // The event loop flushes after each read.
+	if lines[0].dirty.Load() != 0 || s.out.pending() == 0 {
+		t.Error("a frame that needs no reply caused a write")
+	}
+}
+
 func TestCoalesce_TypingDoesNotDelayMessages(t *testing.T) {
 	fx, group, lines, timers := largeAudience(t)
 	publishTyping(fx, group, lines)

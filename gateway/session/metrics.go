@@ -1,6 +1,7 @@
 package session
 
 import (
+	"sync"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -37,8 +38,14 @@ type metrics struct {
 	cardQueries     prometheus.Counter
 
 	rpcs    *prometheus.CounterVec
-	seconds map[*entity.Method]prometheus.Observer
-	ok      map[*entity.Method]prometheus.Counter
+	methods map[*entity.Method]func() methodMetrics
+}
+
+// methodMetrics holds one method's series. They are created on first use, because the series of all methods
+// would add 15,000 lines to each scrape.
+type methodMetrics struct {
+	seconds prometheus.Observer
+	ok      prometheus.Counter
 }
 
 // rpcBuckets are the RPC latency histogram buckets, in seconds.
@@ -87,8 +94,7 @@ func newMetrics(cfg Config) *metrics {
 		cardQueries: counter("people_reads_total", "User cards fetched for subscribed clients."),
 
 		rpcs:    counters("rpc_total", "Results of rpc commands, by method and code.", "method", "code"),
-		seconds: map[*entity.Method]prometheus.Observer{},
-		ok:      map[*entity.Method]prometheus.Counter{},
+		methods: map[*entity.Method]func() methodMetrics{},
 	}
 	seconds := prometheus.NewHistogramVec(prometheus.HistogramOpts{
 		Namespace: "kith", Subsystem: "gateway", Name: "rpc_seconds", Help: "Time from a call to its result, by method.",
@@ -96,8 +102,12 @@ func newMetrics(cfg Config) *metrics {
 	}, []string{"method"})
 	r.MustRegister(m.sessions, seconds)
 	for _, method := range cfg.Registry.Methods() {
-		m.seconds[method] = seconds.WithLabelValues(method.Name)
-		m.ok[method] = m.rpcs.WithLabelValues(method.Name, "ok")
+		m.methods[method] = sync.OnceValue(func() methodMetrics {
+			return methodMetrics{seconds.WithLabelValues(method.Name), m.rpcs.WithLabelValues(method.Name, "ok")}
+		})
+		if method.Name == "Messages.Send" { // The dashboard shows zero for an idle server.
+			m.methods[method]()
+		}
 	}
 	for _, d := range append(disconnects, gone) {
 		m.closed.WithLabelValues(d.Name)
@@ -106,7 +116,7 @@ func newMetrics(cfg Config) *metrics {
 }
 
 func (m *metrics) observeLatency(method *entity.Method, d time.Duration) {
-	m.seconds[method].Observe(d.Seconds())
+	m.methods[method]().seconds.Observe(d.Seconds())
 }
 
 // countResult counts an RPC result. Unknown methods share one label, so that clients cannot create
@@ -116,7 +126,7 @@ func (m *metrics) countResult(method *entity.Method, err *entity.Error) {
 	case method == nil:
 		m.rpcs.WithLabelValues("unknown", err.Code.String()).Inc()
 	case err == nil:
-		m.ok[method].Inc()
+		m.methods[method]().ok.Inc()
 	default:
 		m.rpcs.WithLabelValues(method.Name, err.Code.String()).Inc()
 	}

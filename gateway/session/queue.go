@@ -26,13 +26,14 @@ const (
 
 // queue is a connection's send queue of complete frames. It holds a buffer only while it is not empty.
 type queue struct {
-	buf      *buffer
-	frames   int   // number of frames in buf
-	unsent   int   // bytes that the socket had not accepted after the last write
-	budget   int   // bytes
-	notified bool  // Conn.Dirty was called for the current data
-	delayed  bool  // the session is in Hub.delayed for the current data
-	flushBy  int64 // when Tick flushes the current data, in Unix milliseconds, or 0
+	buf       *buffer
+	frames    int   // number of frames in buf
+	unsent    int   // bytes that the socket had not accepted after the last write
+	budget    int   // bytes
+	notified  bool  // Conn.Dirty was called for the current data
+	delayed   bool  // the session is in Hub.delayed for the current data
+	postponed int32 // bytes at the start of buf that need no write before flushBy
+	flushBy   int64 // when Tick flushes the current data, in Unix milliseconds, or 0
 }
 
 type buffer struct{ b []byte }
@@ -56,6 +57,9 @@ func (q *queue) pending() int {
 	}
 	return q.unsent + len(q.buf.b)
 }
+
+// needsWrite reports whether the queue holds data that is not postponed.
+func (q *queue) needsWrite() bool { return q.buf != nil && len(q.buf.b) > int(q.postponed) }
 
 // stalled reports whether the socket did not accept everything in the last write.
 func (q *queue) stalled() bool { return q.unsent > 0 }

@@ -97,7 +97,7 @@ func (s *Session) unlock() {
 func (s *Session) unlockAndPlan() (r logRead, wanted, dirty bool) {
 	defer s.mu.Unlock()
 	r, wanted = s.nextRead() // May queue an unsubscribe push, so it must run first.
-	dirty = s.out.buf != nil && !s.out.notified
+	dirty = s.out.needsWrite() && !s.out.notified
 	s.out.notified = s.out.notified || dirty
 	return r, wanted, dirty
 }
@@ -109,10 +109,14 @@ func (s *Session) Authenticated() bool {
 	return s.policy != nil
 }
 
-// Flush writes the send queue to the connection. If it returns true, the session has ended and the caller
-// must close the connection.
+// Flush writes the send queue to the connection, unless all of its data is postponed. If it returns true, the
+// session has ended and the caller must close the connection.
 func (s *Session) Flush() (over bool) {
 	s.mu.Lock()
+	if s.out.postponed > 0 && !s.out.needsWrite() && !s.out.stalled() {
+		s.mu.Unlock()
+		return false
+	}
 	over = s.state == closed
 	b, frames := s.out.take()
 	s.schedule()
@@ -245,6 +249,9 @@ func (s *Session) Tick(now time.Time) {
 		s.end(NoPong, "")
 	case passed(s.pingAt):
 		s.ping(now)
+	}
+	if passed(s.out.flushBy) {
+		s.out.postponed = 0
 	}
 	if passed(s.retryAt) {
 		s.retryAt = 0

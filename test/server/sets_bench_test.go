@@ -20,12 +20,13 @@ func BenchmarkSetsPages(b *testing.B) {
 	s, err := servertest.StartNode(b, b.TempDir(), "n0", benchStore...)
 	must(b, err)
 	joinTribes(b, s, 50)
+	tribe := fillTribe(b, s, 20)
 	must(b, s.DB.Purge(b.Context())) // A split also purges, and SSTables are slower to read than the memtable.
-	measurePages(b, s, "1 set")
+	measurePages(b, s, tribe, "1 set")
 	upper := splitForBenchmark(b, s, "n32")
 	splitForBenchmark(b, s, "n16")
 	splitForBenchmark(b, upper, "n48")
-	measurePages(b, s, "4 sets")
+	measurePages(b, s, tribe, "4 sets")
 }
 
 var benchStore = []string{"storage.cache_bytes=32MiB"}
@@ -43,6 +44,21 @@ func joinTribes(b *testing.B, s *servertest.Server, count int) {
 	s.AwaitSettled()
 }
 
+// fillTribe creates a public tribe with one post by each of several authors, and returns its ID.
+func fillTribe(b *testing.B, s *servertest.Server, authors int) uint64 {
+	var tribe struct {
+		ID uint64 `json:"conversation_id"`
+	}
+	s.MustCall(b, "bob", "Tribes.Create", `{"name":"Many authors","visibility":"PUBLIC"}`, &tribe)
+	for i := range authors {
+		author := fmt.Sprint("user", i)
+		s.MustCall(b, author, "Groups.Join", fmt.Sprintf(`{"conversation_id":%d}`, tribe.ID), &struct{}{})
+		s.MustCall(b, author, "Messages.Send", fmt.Sprintf(`{"conversation_id":%d,"content":{"text":{"text":"hello"}}}`, tribe.ID), &struct{}{})
+	}
+	s.AwaitSettled()
+	return tribe.ID
+}
+
 func splitForBenchmark(b *testing.B, s *servertest.Server, name string) *servertest.Server {
 	invitation, err := s.Host.Invite(servertest.UniqueAddr())
 	must(b, err)
@@ -53,7 +69,7 @@ func splitForBenchmark(b *testing.B, s *servertest.Server, name string) *servert
 	return learner
 }
 
-func measurePages(b *testing.B, s *servertest.Server, name string) {
+func measurePages(b *testing.B, s *servertest.Server, tribe uint64, name string) {
 	time.Sleep(2 * time.Second) // The search index catches up.
 	synced := struct {
 		Token string
@@ -65,6 +81,7 @@ func measurePages(b *testing.B, s *servertest.Server, name string) {
 	}
 	for _, page := range [][2]string{
 		{"Dialogs.List", `{"limit":20}`}, {"Dialogs.Sync", `{"token":"` + synced.Token + `"}`},
+		{"Posts.List", fmt.Sprintf(`{"conversation_id":%d,"limit":20}`, tribe)},
 		{"Feed.List", `{"limit":20}`}, {"Search.Messages", `{"filter":{"words":"harbor"},"limit":20}`},
 	} {
 		req := s.Host.Registry.ByName(page[0]).New()
