@@ -136,6 +136,7 @@ func (m *Memory) step(r *Registry, c *Call, env Env, first func(*Tx)) Outcome {
 	tx := m.begin(r, c, env)
 	tx.allowance = env.Allowance
 	tx.recordClockCorrection()
+	correctsClock := tx.hasWrites()
 	if first != nil {
 		first(tx)
 	}
@@ -155,7 +156,7 @@ func (m *Memory) step(r *Registry, c *Call, env Env, first func(*Tx)) Outcome {
 	if tx.dropped > 0 && tx.dropped == tx.head.Seq {
 		panic("entity: a command dropped the last event of its log")
 	}
-	if len(tx.quotas) > 0 && tx.hasWrites() {
+	if len(tx.quotas) > 0 && tx.hasWrites() && !correctsClock {
 		panic("entity: a command that spends a quota must not write")
 	}
 	if tx.emptied {

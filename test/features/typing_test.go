@@ -1,8 +1,10 @@
 package features_test
 
 import (
+	"fmt"
 	"slices"
 	"testing"
+	"time"
 
 	"kith/actors/entity"
 	"kith/actors/feature"
@@ -38,4 +40,16 @@ func TestTyping_HiddenFromBlockedUserInGroup(t *testing.T) {
 	if slices.Contains(heard, bob.Number) || !slices.Contains(heard, cid.Number) {
 		t.Errorf("%v see it, want %d and not %d", heard, cid.Number, bob.Number)
 	}
+}
+
+func TestTyping_WorksInLargerGroupAfterClockIsSetBack(t *testing.T) {
+	t.Parallel()
+	s := newServer(t)
+	ann := s.SignUp("ann")
+	group := s.CreateGroup(ann)
+	for i := range 20 {
+		s.Join(s.SignUp(fmt.Sprint("user", i)), group)
+	}
+	s.Wait(-10 * time.Second)
+	do[*pb.TypeResponse](s, ann, "Typing.Type", &pb.TypeRequest{ConversationId: group})
 }
