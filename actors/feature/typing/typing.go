@@ -23,8 +23,7 @@ var maxTypingMembers = policy.NewInt("max_typing_members", 200, policy.Setting[i
 		"always typing."})
 
 // In a group of more than maxUnsampledMembers, indicators beyond groupQuota are dropped. Each is shown for 6 seconds,
-// so members still see several people typing, and the fan-out no longer grows with the square of the group's size
-// (kith load day).
+// so members still see several people typing. In kith load day, most signals would otherwise be such indicators.
 const maxUnsampledMembers = 16
 
 var groupQuota = entity.Quota{Key: math.MaxUint64, Every: time.Second, Burst: 6, Reply: &pb.TypeResponse{}}
