@@ -125,6 +125,7 @@ func (s *site) chapters() []chapter {
 		}},
 		{"How-to guides: servers", []page{
 			guide("operating", "Put Kith on the internet, with TLS and email sign-up."),
+			guide("sizing", "Size a server for 1,000, 100,000 or a million users."),
 			guide("configuration", "Set up tenants, profiles, limits and signing keys."),
 			guide("storage", "Store files on disk or in S3, limit growth, and recover from disk problems."),
 			guide("monitoring", "Use the console, health checks and Prometheus."),

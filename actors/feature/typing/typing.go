@@ -26,7 +26,9 @@ var maxTypingMembers = policy.NewInt("max_typing_members", 200, policy.Setting[i
 // so members still see several people typing. In kith load day, most signals would otherwise be such indicators.
 const maxUnsampledMembers = 16
 
-var groupQuota = entity.Quota{Key: math.MaxUint64, Every: time.Second, Burst: 6, Reply: &pb.TypeResponse{}}
+func groupQuota() entity.Quota {
+	return entity.Quota{Key: math.MaxUint64, Every: time.Second, Burst: 6, Reply: &pb.TypeResponse{}}
+}
 
 func typed(tx *entity.Tx, req *pb.TypeRequest) (*pb.TypeResponse, error) {
 	me, err := conversation.RequireSender(tx)
@@ -41,7 +43,7 @@ func typed(tx *entity.Tx, req *pb.TypeRequest) (*pb.TypeResponse, error) {
 		return &pb.TypeResponse{}, nil
 	}
 	if conversation.Of(tx).Members > maxUnsampledMembers && req.Activity != pb.Activity_IDLE {
-		tx.Spend(groupQuota)
+		tx.Spend(groupQuota())
 	}
 	var blocked *pb.BlockedUsersResponse
 	if conversation.Of(tx).Type != pb.Conversation_DIRECT { // In a direct conversation, RequireSender already rejects a blocker.
