@@ -104,8 +104,8 @@ browserTest('cases: a moderator clears the queue by keyboard, and the reporter l
   await openHelp(ann.page);
   await inspect(fixture, ann, 'help');
   await (await openOwnCase(ann.page, 'Content removed')).getByText('Moderators removed the content').waitFor();
-  await ann.page.keyboard.press('Escape');
   await ann.page.getByRole('link', { name: 'Settings 1 unread' }).waitFor();
+  await ann.page.keyboard.press('Escape');
 });
 
 browserTest('cases: a user chats with support, and two reviewers take turns', async (fixture) => {
