@@ -26,7 +26,6 @@ type Host struct {
 	onCommitError func(error)
 
 	system           *actor.ActorSystem
-	props            *actor.Props // shared by all actors
 	workers          *dispatcher
 	wake             chan struct{}
 	durable          chan *Group
@@ -84,8 +83,6 @@ func (r *Reader) Lead(log ReplicatedLog, lost func(error)) (*Host, error) {
 		durable: make(chan *Group, 1), // One group is released while the next one syncs.
 	}
 	h.workers = newDispatcher(&h.running)
-	h.props = actor.PropsFromProducer(func() actor.Actor { return &entityActor{workers: h.workers} },
-		actor.WithDispatcher(h.workers), actor.WithMailbox(actor.UnboundedLockfree()))
 	registry := h.system.ProcessRegistry.LocalPIDs
 	registry.LocalPIDs = slices.Clone(registry.LocalPIDs[:registryBuckets])
 	core, err := r.NewCore(actorScheduler{h}, log)
@@ -222,13 +219,14 @@ func (h *Host) tick(ctx context.Context) {
 type actorScheduler struct{ *Host }
 
 // Spawn starts an actor for the entity.
-func (a actorScheduler) Spawn(b *Activation) { b.Handle = a.system.Root.Spawn(a.props) }
+func (a actorScheduler) Spawn(b *Activation) {
+	props := actor.PropsFromProducer(func() actor.Actor { return &entityActor{activation: b, workers: a.workers} },
+		actor.WithDispatcher(a.workers), actor.WithMailbox(actor.UnboundedLockfree()))
+	b.Handle = a.system.Root.Spawn(props)
+}
 
 // Send puts a job into the entity's mailbox.
-func (a actorScheduler) Send(b *Activation, j *Job) {
-	j.receiver = b
-	a.system.Root.Send(b.Handle.(*actor.PID), j)
-}
+func (a actorScheduler) Send(b *Activation, j *Job) { a.system.Root.Send(b.Handle.(*actor.PID), j) }
 
 // Stop ends the actor of an activation that has no jobs left. Messages that were sent after a stop
 // would be lost.
@@ -252,8 +250,9 @@ func (actorScheduler) After(d time.Duration, f func()) func() bool { return time
 
 // entityActor runs the jobs of one activation.
 type entityActor struct {
-	workers *dispatcher
-	ran     int
+	activation *Activation
+	workers    *dispatcher
+	ran        int
 }
 
 // Receive runs a job. The kernel recovers panics in features, so a panic here means a broken host
@@ -263,13 +262,12 @@ func (t *entityActor) Receive(ctx actor.Context) {
 	if !ok {
 		return
 	}
-	receiver := j.receiver
 	defer func() {
 		if p := recover(); p != nil {
-			receiver.core.Fatal(fmt.Errorf("the host panicked: %v\n%s", p, debug.Stack()))
+			t.activation.core.Fatal(fmt.Errorf("the host panicked: %v\n%s", p, debug.Stack()))
 		}
 	}()
-	receiver.Run(j)
+	t.activation.Run(j)
 	if t.ran++; t.ran%turnsPerWorker == 0 {
 		t.workers.addWorker()
 	}
