@@ -79,15 +79,17 @@ func measurePages(b *testing.B, s *servertest.Server, tribe uint64, name string)
 		synced.More = false
 		s.MustCall(b, "ann", "Dialogs.Sync", `{"token":"`+synced.Token+`"}`, &synced)
 	}
-	for _, page := range [][2]string{
-		{"Dialogs.List", `{"limit":20}`}, {"Dialogs.Sync", `{"token":"` + synced.Token + `"}`},
-		{"Posts.List", fmt.Sprintf(`{"conversation_id":%d,"limit":20}`, tribe)},
-		{"Feed.List", `{"limit":20}`}, {"Search.Messages", `{"filter":{"words":"harbor"},"limit":20}`},
+	for _, page := range []struct{ user, method, request string }{
+		{"ann", "Dialogs.List", `{"limit":20}`},
+		{"ann", "Dialogs.Sync", `{"token":"` + synced.Token + `"}`},
+		{"bob", "Posts.List", fmt.Sprintf(`{"conversation_id":%d,"limit":20}`, tribe)},
+		{"ann", "Feed.List", `{"limit":20}`},
+		{"ann", "Search.Messages", `{"filter":{"words":"harbor"},"limit":20}`},
 	} {
-		req := s.Host.Registry.ByName(page[0]).New()
-		must(b, protojson.Unmarshal([]byte(page[1]), req))
-		call, _ := s.Host.Registry.NewInternalCall(entity.UserCaller(s.Tenants.Named("demo").Number, "ann", "cli"), req) // It addresses the caller.
-		b.Run(name+"/"+page[0], func(b *testing.B) {
+		req := s.Host.Registry.ByName(page.method).New()
+		must(b, protojson.Unmarshal([]byte(page.request), req))
+		call, _ := s.Host.Registry.NewInternalCall(entity.UserCaller(s.Tenants.Named("demo").Number, page.user, "cli"), req) // It addresses the caller.
+		b.Run(name+"/"+page.method, func(b *testing.B) {
 			runtime.LockOSThread()
 			defer runtime.UnlockOSThread()
 			before, size := serverCPUTime(b), 0
@@ -95,6 +97,9 @@ func measurePages(b *testing.B, s *servertest.Server, tribe uint64, name string)
 				reply, err := s.Host.Await(call)
 				must(b, err)
 				size = proto.Size(reply)
+			}
+			if size == 0 {
+				b.Fatal("the page is empty")
 			}
 			b.ReportMetric(float64((serverCPUTime(b)-before).Microseconds())/float64(b.N), "cpu-µs/op")
 			b.ReportMetric(float64(size), "reply-bytes")
