@@ -90,8 +90,8 @@ func (l *loop) Run(context.Context) error {
 	return nil
 }
 
-// gnet polls sockets only when its task queue is empty, so back-to-back Runs would starve reads. A Run that takes
-// at least longRun is therefore followed by readPause without one (kith load day --overload).
+// gnet polls sockets only when its task queue is empty, so back-to-back Runs would starve reads. After a Run that takes
+// at least longRun, the next Run therefore waits for readPause (kith load day --overload).
 const (
 	longRun   = 500 * time.Microsecond
 	readPause = 500 * time.Microsecond
