@@ -53,8 +53,7 @@ type Quota struct {
 	Key   uint64 // uses with the same key share a limit
 	Every time.Duration
 	Burst int
-	Err   *Error  // returned when the quota is exhausted; nil means ErrRateLimited
-	Reply Message // if set, returned instead of an error
+	Err   *Error // returned when the quota is exhausted; nil means ErrRateLimited
 }
 
 // Spend charges this Step to a quota. If the quota is exhausted, the host drops the Step's signals and

@@ -92,16 +92,13 @@ type quotaState map[uint64]time.Duration
 // calls add keys, so few remain after pruning.
 const maxQuotaKeys = 4096
 
-// spend charges an outcome's quotas. If any is exhausted, it charges none and replaces the outcome with
-// that quota's error or reply.
+// spend charges an outcome's quotas. If any is exhausted, it charges none and turns the outcome into an
+// error.
 func (a *Activation) spend(out *entity.Outcome) {
 	now := a.core.Clock.Elapsed()
 	for _, q := range out.Quotas {
 		if a.quotas[q.Key]-now > time.Duration(q.Burst-1)*q.Every {
 			out.Reply, out.Signals, out.Asks, out.Err = nil, nil, nil, cmp.Or(q.Err, entity.ErrRateLimited)
-			if q.Reply != nil {
-				out.Reply, out.Err = q.Reply, nil
-			}
 			return
 		}
 	}

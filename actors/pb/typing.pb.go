@@ -251,7 +251,7 @@ func (x *BlockedUsersResponse) GetUsers() []uint64 {
 
 // Typed is sent to a conversation's connected members when a user is typing, recording or uploading. Show
 // it for 6 seconds, or until that user's next Typed event or message. In groups of more than 16 members, it can
-// arrive up to 2 seconds late, and if more than three members are typing, some of them may be left out.
+// arrive up to 2 seconds late.
 type Typed struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Activity      Activity               `protobuf:"varint,1,opt,name=activity,proto3,enum=kith.v1.Activity" json:"activity,omitempty"`

@@ -2,9 +2,6 @@
 package typing
 
 import (
-	"math"
-	"time"
-
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
@@ -22,14 +19,6 @@ var maxTypingMembers = policy.NewInt("max_typing_members", 200, policy.Setting[i
 	About: "is the size of the largest conversation that shows typing indicators. In larger conversations, someone is almost " +
 		"always typing."})
 
-// In a group of more than maxUnsampledMembers, indicators beyond groupQuota are dropped. Each is shown for 6 seconds,
-// so members still see several people typing. In kith load day, most signals would otherwise be such indicators.
-const maxUnsampledMembers = 16
-
-func groupQuota() entity.Quota {
-	return entity.Quota{Key: math.MaxUint64, Every: time.Second, Burst: 6, Reply: &pb.TypeResponse{}}
-}
-
 func typed(tx *entity.Tx, req *pb.TypeRequest) (*pb.TypeResponse, error) {
 	me, err := conversation.RequireSender(tx)
 	if err != nil {
@@ -41,9 +30,6 @@ func typed(tx *entity.Tx, req *pb.TypeRequest) (*pb.TypeResponse, error) {
 	if int(conversation.Of(tx).Members) > maxTypingMembers.Of(tx) || conversation.HidesMembers(tx) || conversation.HasPerReaderVisibility(tx) ||
 		conversation.HasPendingRequest(tx, me) || conversation.Discreet(tx, me) {
 		return &pb.TypeResponse{}, nil
-	}
-	if conversation.Of(tx).Members > maxUnsampledMembers && req.Activity != pb.Activity_IDLE {
-		tx.Spend(groupQuota())
 	}
 	var blocked *pb.BlockedUsersResponse
 	if conversation.Of(tx).Type != pb.Conversation_DIRECT { // In a direct conversation, RequireSender already rejects a blocker.

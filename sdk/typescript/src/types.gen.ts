@@ -13447,7 +13447,7 @@ export type TypeResponse = Record<string, never>;
 /**
  * Typed is sent to a conversation's connected members when a user is typing, recording or uploading. Show
  * it for 6 seconds, or until that user's next Typed event or message. In groups of more than 16 members, it can
- * arrive up to 2 seconds late, and if more than three members are typing, some of them may be left out.
+ * arrive up to 2 seconds late.
  */
 export interface Typed {
   activity?: Activity;
