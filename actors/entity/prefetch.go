@@ -40,14 +40,14 @@ func PrefetchTogether(v *View, fetches ...func()) {
 }
 
 // ReadAhead yields items for a loop that skips hidden items until it has a page of pageSize. It prefetches
-// twice at most: first two pages, and then, if the loop needs more, up to limit items. It iterates over
-// items more than once.
+// twice at most: first FirstPrefetch items, and then, if the loop needs more, up to limit items. It iterates
+// over items more than once.
 func ReadAhead[K, V any](v *View, items iter.Seq2[K, V], pageSize, limit int, fetch func(K, V)) iter.Seq2[K, V] {
 	if !v.prefetches() {
 		return items
 	}
 	return func(yield func(K, V) bool) {
-		left := min(2*pageSize, limit)
+		left := min(FirstPrefetch(pageSize), limit)
 		Prefetch2(v, items, left, fetch)
 		for key, value := range items {
 			if left--; left == -1 {
@@ -59,6 +59,10 @@ func ReadAhead[K, V any](v *View, items iter.Seq2[K, V], pageSize, limit int, fe
 		}
 	}
 }
+
+// FirstPrefetch returns how many candidates to prefetch for a page, assuming that few are hidden. Each
+// unused candidate costs almost as much as a shown one (BenchmarkSetsPages).
+func FirstPrefetch(pageSize int) int { return pageSize + pageSize/4 + 1 }
 
 // PrefetchVisible prefetches the asks that Visible makes for the first limit events.
 func (v *View) PrefetchVisible(scope ReadScope, events iter.Seq[*Event], limit int) {

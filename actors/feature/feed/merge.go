@@ -22,7 +22,7 @@ func merge(v *entity.View, heads []position, limit int) (page []position, cursor
 	m := &merger{View: v, misses: map[uint64]uint32{}, steps: map[[2]uint64]*pb.FeedStep{}}
 	m.next = slices.DeleteFunc(heads, func(p position) bool { return p.seq == 0 })
 	slices.SortFunc(m.next, earliestFirst)
-	m.prefetch(2 * limit)
+	m.prefetch(entity.FirstPrefetch(limit))
 	var last position
 	// A typical post needs up to 10 asks: for the post, its author, its comments and their authors.
 	for left := min(scanBatch, entity.QueryAsks.Of(v)/20); len(m.next) > 0 && left > 0 && len(page) < limit; left-- {
