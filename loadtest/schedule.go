@@ -26,9 +26,8 @@ const (
 	minSleep = 200 * time.Microsecond
 	// maxSleep ensures that the scheduler notices cancellation promptly.
 	maxSleep = 20 * time.Millisecond
-	// maxTurn limits a task's runs per tick, so that reads are not starved. Reading thousands of busy
-	// connections can delay the next tick by half a second.
-	maxTurn = 16 << 10
+	// maxTurn limits a task's runs per tick, so that reads are not starved.
+	maxTurn = 2048
 	// onScheduleLag is the highest p99 lag at which the load generator counts as on schedule.
 	onScheduleLag = 10 * time.Millisecond
 	// maxScheduleLag is the lag at which a run is aborted, because its results would no longer reflect the
