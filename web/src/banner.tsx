@@ -1,36 +1,36 @@
-// App-wide notices: the offline banner and the error toast.
+// App-wide notices: the connection banner and the error toast.
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { connected } from './api/socket.ts';
 import { makesMessage, outbox, lastError, droppedCount } from './store/outbox.ts';
+import { catchingUp } from './store/sync.ts';
 import { t } from './i18n/index.ts';
 import { Icon } from './ui/icons.tsx';
 import { Lazy } from './ui/lazy.tsx';
 
-/** Delay in ms before the offline banner appears, so that brief disconnects go unnoticed. */
-const offlineDelay = 2000;
+/** Delay in ms before the banner appears, so that brief disconnects and ordinary syncs go unnoticed. */
+const delays = { offline: 2000, updating: 4000 };
 
 export function StatusBanner() {
-  const long = useSignal(false);
+  const status = !connected.value ? 'offline' : catchingUp.value ? 'updating' : undefined;
+  const shown = useSignal<typeof status>(undefined);
   useEffect(() => {
-    if (connected.value) {
-      long.value = false;
-      return;
-    }
+    shown.value = undefined;
+    if (!status) return;
     const timer = setTimeout(() => {
-      long.value = true;
-    }, offlineDelay);
+      shown.value = status;
+    }, delays[status]);
     return () => clearTimeout(timer);
-  }, [connected.value]);
-  if (!long.value || connected.value)
+  }, [status]);
+  if (!status || shown.value !== status)
     return droppedCount.value ? <Lazy load={() => import('./outbox-warning.tsx')} what="OutboxWarning" quiet /> : null;
   const waiting = outbox.value.filter((s) => makesMessage(s) && !s.error).length;
   return (
     <p class="strip" role="status">
       <Icon name="clock" small />
       <span class="grow">
-        {t.offline} {waiting > 0 && t.waiting(waiting)}
+        {t[status]} {waiting > 0 && t.waiting(waiting)}
       </span>
     </p>
   );

@@ -156,7 +156,7 @@ for (const [what, word, fail] of [
   });
 }
 
-browserTest('a sync may take longer than the five seconds of the SDK', async (fixture) => {
+browserTest('a slow sync shows a banner, and outlasts the five-second timeout of the SDK', async (fixture) => {
   const { ann, bob, talk } = await fixture.chat();
   await ann.page.reload(); // The device keeps the chat from now on.
   await ann.field.waitFor();
@@ -164,10 +164,13 @@ browserTest('a sync may take longer than the five seconds of the SDK', async (fi
   await bob.says(talk, 'hello');
   await ann.context.routeWebSocket(/websocket/, (socket) => {
     const server = socket.connectToServer();
-    socket.onMessage((sent) => setTimeout(() => server.send(sent), sent.includes('Dialogs.Sync') ? 6000 : 0));
+    socket.onMessage((sent) => setTimeout(() => server.send(sent), sent.includes('Dialogs.Sync') ? 8000 : 0));
   });
   await ann.opensApp();
+  await ann.page.getByText('Updating…').waitFor();
+  await fixture.screenshot(ann, 'updating');
   await ann.row('hello').waitFor();
+  await ann.page.getByText('Updating…').waitFor({ state: 'detached' });
 });
 
 browserTest('what was read elsewhere while the network was gone is read here, too', async (fixture) => {

@@ -16,6 +16,7 @@ export const en = {
   settings: 'Settings',
   yourProfile: (name: string) => `${name}, your profile`,
   offline: 'You’re offline.',
+  updating: 'Updating… Some messages may be missing.',
   waiting: plural('en', { one: '# message waiting to send.', other: '# messages waiting to send.' }),
   notLoaded: 'Couldn’t load this page',
   notLoadedWhy: 'Check your connection and try again.',

@@ -1,1 +1,0 @@
-export{o as position}from"./kDo83eV_.js";

@@ -1,0 +1,1 @@
+export{n as openSafetyNumber}from"./kmex7F9M.js";

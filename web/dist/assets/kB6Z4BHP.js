@@ -1,0 +1,1 @@
+export{t as EvidenceContent}from"./keT81cSV.js";

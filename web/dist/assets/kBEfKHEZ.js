@@ -1,1 +1,0 @@
-export{t as errorText}from"./kCL6ofGG.js";

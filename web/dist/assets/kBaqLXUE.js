@@ -1,1 +1,0 @@
-export{t as ReminderBanner,n as Reminders}from"./kvH3uCb6.js";

@@ -1,1 +1,0 @@
-export{t as answerCall,r as declineCall,o as hangUpBeforeSignOut}from"./kB_FxEfB.js";import"./kCWu1535.js";

@@ -1,0 +1,1 @@
+export{t as MemberTabs}from"./kzOPyE83.js";

@@ -1,0 +1,1 @@
+export{t as saveMessage}from"./kBV9cjFc.js";

@@ -1,1 +1,0 @@
-export{t as subscribe}from"./k_4OKe0d.js";

@@ -1,1 +1,0 @@
-export{n as sendCommand}from"./kDjc4nDC.js";

@@ -1,1 +1,0 @@
-export{r as askConsent}from"./kBWlO_R0.js";

@@ -1,1 +1,0 @@
-export{t as ShortcutSheet}from"./kBfF-V0c.js";

@@ -1,1 +1,0 @@
-export{t as EvidenceContent}from"./kCm9kYba.js";

@@ -1,1 +1,0 @@
-export{t as saveMessage}from"./kH1xOCzM.js";

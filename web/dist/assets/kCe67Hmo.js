@@ -1,0 +1,1 @@
+export{n as sendCommand}from"./kCHORp9w.js";

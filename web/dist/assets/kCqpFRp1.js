@@ -1,0 +1,1 @@
+export{t as strings}from"./kBw9lnkH.js";

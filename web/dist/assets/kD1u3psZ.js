@@ -1,0 +1,1 @@
+export{t as Person}from"./kByMZir_.js";

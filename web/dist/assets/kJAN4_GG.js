@@ -1,0 +1,1 @@
+export{t as NewPoll}from"./kBGXsFk0.js";

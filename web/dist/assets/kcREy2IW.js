@@ -1,0 +1,1 @@
+export{t as ContactCard,n as isPhoneNumber}from"./kBG_O8Ky.js";

@@ -1,1 +1,0 @@
-export{o as withReauthentication}from"./k0hWono6.js";

@@ -1,0 +1,1 @@
+export{t as answerCall,r as declineCall,o as hangUpBeforeSignOut}from"./kDoI7YRb.js";import"./kBGi_GuL.js";

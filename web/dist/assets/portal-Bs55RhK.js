@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/portal-C5aYJs_.js","assets/first-onM6SKXU.js","assets/kXKyaHtl.js","assets/first-CX9gUypX.css","assets/kZo5XP6x.js","assets/kDtL6hq3.js","assets/kBnC1oxy.js","assets/kB7RnV5C.js","assets/kDzXis5S.js","assets/portal-DsDOgZ2H.css"])))=>i.map(i=>d[i]);
-import{Ga as e}from"./first-onM6SKXU.js";var t=()=>e(()=>import(`./portal-C5aYJs_.js`).then(e=>e.startPortal()),__vite__mapDeps([0,1,2,3,4,5,6,7,8,9]));export{t as startPortal};
