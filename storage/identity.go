@@ -13,11 +13,9 @@ import (
 	"slices"
 	"strings"
 	"syscall"
-	"time"
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
-	"golang.org/x/sys/unix"
 
 	"kith/storage/keyring"
 )
@@ -378,9 +376,8 @@ func fileIDOf(disk vfs.FS, dir string, f vfs.File) (p fileID, err error) {
 // copies. If the file system does not record creation times, it returns the inode number. That is less
 // reliable, because a copy that replaces a deleted directory often reuses its inodes.
 func birthTime(f vfs.File) (uint64, error) {
-	var x unix.Statx_t
-	if unix.Statx(int(f.Fd()), "", unix.AT_EMPTY_PATH, unix.STATX_BTIME, &x) == nil && x.Mask&unix.STATX_BTIME != 0 {
-		return uint64(x.Btime.Sec)*uint64(time.Second) + uint64(x.Btime.Nsec), nil
+	if at, ok := statBirthTime(int(f.Fd())); ok {
+		return at, nil
 	}
 	info, err := f.Stat()
 	if err != nil {

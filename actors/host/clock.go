@@ -2,13 +2,11 @@ package host
 
 import (
 	"cmp"
-	"os"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/cespare/xxhash/v2"
-	"golang.org/x/sys/unix"
 
 	"kith/actors/entity"
 	"kith/actors/mutant"
@@ -335,7 +333,7 @@ type systemClock struct {
 // SystemClock returns the Clock of this machine.
 func SystemClock() Clock {
 	m := systemClock{start: time.Now()}
-	if id, err := os.ReadFile("/proc/sys/kernel/random/boot_id"); err == nil {
+	if id, err := bootID(); err == nil {
 		m.boot = max(1, xxhash.Sum64(id))
 	}
 	return m
@@ -346,19 +344,3 @@ func (systemClock) Now() time.Time { return time.Now() }
 
 // Elapsed returns the monotonic time since startup, excluding system suspend.
 func (m systemClock) Elapsed() time.Duration { return time.Since(m.start) }
-
-// maxError is the error estimate at which Linux considers its clock unsynchronized. Setting the clock
-// manually resets the estimate to this value.
-const maxError = 16 * time.Second
-
-// Status queries the operating system. Unavailable fields are left zero.
-func (m systemClock) Status() (w ClockStatus) {
-	var up unix.Timespec
-	if m.boot != 0 && unix.ClockGettime(unix.CLOCK_BOOTTIME, &up) == nil {
-		w.Boot, w.Uptime = m.boot, time.Duration(up.Nano())
-	}
-	var t unix.Timex
-	_, err := unix.Adjtimex(&t)
-	w.Synced = err == nil && time.Duration(t.Maxerror)*time.Microsecond < maxError
-	return w
-}

@@ -56,7 +56,7 @@ type Config struct {
 	// connections. While it is exceeded, a connection's first message is limited to 4 KiB. Default: 64
 	// MiB.
 	MaxUnauthenticatedBytes int
-	// Loops is the number of event loops. Default: GOMAXPROCS.
+	// Loops is the number of event loops. Default: GOMAXPROCS, or 1 on macOS.
 	Loops int
 
 	// HandshakeTimeout is the time allowed for the TLS handshake, and again for the first request after
@@ -102,6 +102,9 @@ func (c Config) withDefaults() (Config, error) {
 	}
 	if c.isLocal == nil {
 		c.isLocal = netip.Addr.IsLoopback
+	}
+	if runtime.GOOS == "darwin" { // With several loops, gnet would turn off SO_REUSEPORT, which portReservation needs.
+		c.Loops = cmp.Or(c.Loops, 1)
 	}
 	c.Loops = cmp.Or(c.Loops, runtime.GOMAXPROCS(0))
 	c.HandshakeTimeout = cmp.Or(c.HandshakeTimeout, defaultHandshakeTimeout)

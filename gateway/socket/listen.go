@@ -27,7 +27,12 @@ func reserve(listen string, shared bool) (p portReservation, err error) {
 		return p, err
 	}
 	sa, family := sockaddr(at)
-	if p.fd, err = syscall.Socket(family, syscall.SOCK_STREAM|syscall.SOCK_CLOEXEC, 0); err != nil {
+	syscall.ForkLock.RLock() // macOS has no SOCK_CLOEXEC.
+	if p.fd, err = syscall.Socket(family, syscall.SOCK_STREAM, 0); err == nil {
+		syscall.CloseOnExec(p.fd)
+	}
+	syscall.ForkLock.RUnlock()
+	if err != nil {
 		return p, os.NewSyscallError("socket", err)
 	}
 	defer func() {

@@ -20,8 +20,6 @@ import (
 	"syscall"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"kith/actors/cluster"
 	"kith/gateway/httpapi"
 	"kith/internal/config"
@@ -103,7 +101,7 @@ func (c *DevCmd) runNodes(cfg config.Config, fakeModel string) error {
 	}
 	d.show(fmt.Sprintf("\nKith is ready. Open each link in its own browser tab, then try killing a node while you chat:\n\n%s\n"+
 		"Data, encryption keys and logs: %s\n", links, d.dir), "")
-	defer singleKeys()()
+	defer disableEcho(true)()
 	d.children.Go(func() { t.Run(ctx) })
 	keys := make(chan byte)
 	go func() { // Runs until stdin closes or the process exits.
@@ -192,7 +190,7 @@ func (d *devCluster) start(ctx context.Context, i int, environ ...string) error 
 		return err
 	}
 	defer log.Close()
-	cmd := exec.CommandContext(ctx, "/proc/self/exe", append(slices.Concat(os.Args[1:], d.flags), "--behind", d.url, "--data-dir", dir,
+	cmd := exec.CommandContext(ctx, ownExecutable(), append(slices.Concat(os.Args[1:], d.flags), "--behind", d.url, "--data-dir", dir,
 		"--listen-ws", "127.0.0.1:0", "--listen-internal", "127.0.0.1:0", "--set", "backup.schedule=", "--set", "cluster.name="+d.name(i),
 		"--set", "payments.fake_url="+d.cfg.Payments.FakeURL)...)
 	cmd.Args[0], cmd.Env, cmd.Stderr, cmd.SysProcAttr = os.Args[0], append(os.Environ(), environ...), log, &syscall.SysProcAttr{Setpgid: true}
@@ -346,18 +344,6 @@ func (d *devCluster) show(lines, board string) {
 		fmt.Fprint(d.out, lines, board)
 	}
 	d.board = board
-}
-
-// singleKeys disables terminal line buffering and echo, and returns a function that restores them.
-func singleKeys() (undo func()) {
-	before, err := unix.IoctlGetTermios(unix.Stdin, unix.TCGETS)
-	if err != nil {
-		return func() {} // stdin is not a terminal.
-	}
-	now := *before
-	now.Lflag &^= unix.ICANON | unix.ECHO
-	_ = unix.IoctlSetTermios(unix.Stdin, unix.TCSETS, &now)                     // On failure, keys still work when followed by Enter.
-	return func() { _ = unix.IoctlSetTermios(unix.Stdin, unix.TCSETS, before) } // The terminal may be gone.
 }
 
 // runBehindProxy runs one node or gateway of a development cluster. It prints its addresses as JSON,

@@ -9,7 +9,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"syscall"
 	"time"
 
 	"kith/gateway/httpapi"
@@ -46,7 +45,7 @@ func (d *devCluster) startS3(ctx context.Context, program string) error {
 	buckets, attributes, secretFile := filepath.Join(dir, "buckets"), filepath.Join(dir, "attributes"), filepath.Join(dir, "secret")
 	cmd := exec.CommandContext(ctx, program, "--quiet", "--keep-alive", "--port", address, "posix", "--sidecar", attributes, buckets)
 	cmd.Env, cmd.Stderr = []string{"ROOT_ACCESS_KEY=kith", "ROOT_SECRET_KEY=" + secret}, os.Stderr
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
+	cmd.SysProcAttr = childAttributes()
 	if err := errors.Join(free.Close(), os.MkdirAll(filepath.Join(buckets, "kith"), 0o700), os.Mkdir(attributes, 0o700),
 		os.WriteFile(secretFile, []byte(secret), 0o600), cmd.Start()); err != nil {
 		return err

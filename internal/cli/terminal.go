@@ -9,6 +9,8 @@ import (
 	"strings"
 	"text/tabwriter"
 	"time"
+
+	"golang.org/x/sys/unix"
 )
 
 // onTerminal reports whether out is a terminal.
@@ -19,6 +21,21 @@ func onTerminal(out io.Writer) bool {
 	}
 	info, err := f.Stat()
 	return err == nil && info.Mode()&os.ModeCharDevice != 0
+}
+
+// disableEcho hides what the user types, and returns a function that restores the terminal. If singleKeys
+// is true, it also disables line buffering.
+func disableEcho(singleKeys bool) (restore func()) {
+	before, err := unix.IoctlGetTermios(unix.Stdin, getTermios)
+	if err != nil {
+		return func() {} // stdin is not a terminal.
+	}
+	now := *before
+	if now.Lflag &^= unix.ECHO; singleKeys {
+		now.Lflag &^= unix.ICANON
+	}
+	_ = unix.IoctlSetTermios(unix.Stdin, setTermios, &now)                     // On failure, input still works.
+	return func() { _ = unix.IoctlSetTermios(unix.Stdin, setTermios, before) } // The terminal may be gone.
 }
 
 // A palette applies ANSI colors if they are enabled.
@@ -34,6 +51,7 @@ func paletteFor(out io.Writer) palette {
 const (
 	faint   = "2"
 	bold    = "1"
+	red     = "31"
 	green   = "32"
 	yellow  = "33"
 	blue    = "34"

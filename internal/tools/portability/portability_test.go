@@ -1,0 +1,26 @@
+// Package portability type-checks the server for operating systems that CI cannot run.
+package portability
+
+import (
+	"os"
+	"testing"
+
+	"golang.org/x/tools/go/packages"
+)
+
+// Compiling would need Apple's SDK, so cgo is off, and the packages that require it are exempt.
+func TestMacOS_ServerTypeChecks(t *testing.T) {
+	needsCgo := map[string]bool{"github.com/uber/h3-go/v4": true, "kith/geo": true}
+	roots, err := packages.Load(&packages.Config{
+		Dir: "../../..", Mode: packages.LoadTypes | packages.NeedDeps | packages.NeedSyntax,
+		Env: append(os.Environ(), "GOOS=darwin", "GOARCH=arm64", "CGO_ENABLED=0"),
+	}, "./cmd/kith")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for p := range packages.Postorder(roots) {
+		if len(p.Errors) > 0 && !needsCgo[p.PkgPath] {
+			t.Errorf("%s: %v", p.PkgPath, p.Errors)
+		}
+	}
+}
