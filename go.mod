@@ -54,6 +54,7 @@ require (
 	github.com/stripe/stripe-go/v85 v85.0.0
 	github.com/teambition/rrule-go v1.8.2
 	github.com/trustelem/zxcvbn v1.0.1
+	github.com/twilio/twilio-go v1.31.0
 	github.com/uber/h3-go/v4 v4.4.1
 	github.com/valyala/fasthttp v1.74.0
 	github.com/willabides/kongplete v0.4.0
@@ -110,6 +111,7 @@ require (
 	github.com/go-webauthn/x v0.3.1 // indirect
 	github.com/gogo/protobuf v1.3.2 // indirect
 	github.com/golang-jwt/jwt/v4 v4.5.2 // indirect
+	github.com/golang/mock v1.6.0 // indirect
 	github.com/golang/snappy v1.0.0 // indirect
 	github.com/google/go-tpm v0.9.8 // indirect
 	github.com/google/uuid v1.6.0 // indirect

@@ -76,7 +76,7 @@ func (c Config) Parties(tenant string) (all []processors.Party) {
 		return all
 	}
 	add("mail", processors.Mail, t.SignIn.Mail.Server)
-	add("phone", processors.Phone, t.SignIn.Phone.URL)
+	add("phone", processors.Phone, t.SignIn.Phone.Address())
 	add("breached_passwords", processors.Passwords, t.SignIn.BreachedPasswords)
 	for _, name := range slices.Sorted(maps.Keys(t.SignIn.Providers)) {
 		p := t.SignIn.Providers[name]

@@ -8,7 +8,7 @@ import (
 )
 
 // leadsOutside matches the settings that may name another server.
-var leadsOutside = regexp.MustCompile(`url|server|issuer|endpoint|host|addr|directory|key_file|breached|proxy`)
+var leadsOutside = regexp.MustCompile(`url|server|issuer|endpoint|host|addr|directory|key_file|breached|proxy|account_sid`)
 
 // nobodyElse has those of them that name nobody who gets people's data, or only complete another one.
 var nobodyElse = regexp.MustCompile(`^public_url$|^calls\.public_address$|^payments\.fake_url$|^tracing\.endpoint$|^tls\.acme_directory$|sign_in\.url$|secret_key_file$|(translator|transcriber|moderation|assistants\.demo)\.key_file$`)

@@ -49,7 +49,7 @@ func (rq *request) canSend(by string) bool {
 	if by == byMail {
 		return rq.Mail.Server != "" || rq.Mailbox != nil
 	}
-	return (rq.Phone.URL != "" || rq.Mailbox != nil) && (by == bySMS || rq.Phone.CallsFrom != "")
+	return (rq.Phone.IsSet() || rq.Mailbox != nil) && (by == bySMS || rq.Phone.CallsFrom != "")
 }
 
 // pendingCode holds the state of one sendCode request.

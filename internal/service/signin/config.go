@@ -58,7 +58,7 @@ type Mail struct {
 	Password string `toml:"password"`
 }
 
-// Phone configures the webhook that sends SMS messages and places calls.
+// Phone configures codes by SMS and call, through either Twilio or a webhook.
 type Phone struct {
 	// URL receives a signed POST request for each code. It must use HTTPS, except on localhost. Default:
 	// none.
@@ -70,7 +70,34 @@ type Phone struct {
 	// CallsFrom is the caller ID prefix for verification calls, for example "+44208". The 6-digit code
 	// completes the number. Default: none, which disables calls.
 	CallsFrom string `toml:"calls_from"`
+	// Twilio sends SMS messages without a webhook.
+	Twilio Twilio `toml:"twilio"`
 }
+
+// IsSet reports whether SMS delivery is configured.
+func (p Phone) IsSet() bool { return p.Address() != "" }
+
+// Address returns the URL of the server that receives the codes, or "" if there is none.
+func (p Phone) Address() string {
+	if p.Twilio.IsSet() {
+		return "https://api.twilio.com"
+	}
+	return p.URL
+}
+
+// Twilio holds the settings for Twilio's Messaging API.
+type Twilio struct {
+	// AccountSID identifies the account that sends codes by SMS. It starts with "AC". Default: none.
+	AccountSID string `toml:"account_sid"`
+	// AuthToken is the account's auth token.
+	AuthToken string `toml:"auth_token"`
+	// From is the sender: a phone number such as "+15005550006", an alphanumeric sender ID, or the SID of a
+	// messaging service, which starts with "MG".
+	From string `toml:"from"`
+}
+
+// IsSet reports whether any setting is present.
+func (t Twilio) IsSet() bool { return t != Twilio{} }
 
 // A Provider configures an OpenID Connect identity provider.
 type Provider struct {
@@ -87,7 +114,7 @@ type Provider struct {
 
 // LacksSignUpMethod reports whether the policy allows new accounts, but no way to create one is configured.
 func (c Config) LacksSignUpMethod(p *policy.Policy) bool {
-	return user.CreateUsers.Of(p) && c.Mail.Server == "" && c.Phone.URL == "" && len(c.Providers) == 0 && !passwordSignUp.Of(p)
+	return user.CreateUsers.Of(p) && c.Mail.Server == "" && !c.Phone.IsSet() && len(c.Providers) == 0 && !passwordSignUp.Of(p)
 }
 
 var (
@@ -120,6 +147,13 @@ func (c Config) Validate() error {
 		if err := c.Phone.webhook().Validate(); err != nil && private(c.Phone.URL) {
 			errs = append(errs, fmt.Errorf("phone.%w", err))
 		}
+	}
+	if t := c.Phone.Twilio; t.IsSet() {
+		must(twilioAccountSID.MatchString(t.AccountSID), "phone.twilio.account_sid", "AC followed by 32 hexadecimal digits")
+		must(t.AuthToken != "", "phone.twilio.auth_token", "set")
+		must(t.From != "", "phone.twilio.from", "set")
+		must(c.Phone.URL == "", "phone.url", "empty if phone.twilio is set")
+		must(c.Phone.CallsFrom == "", "phone.calls_from", "empty if phone.twilio is set, because calls need a webhook")
 	}
 	for _, country := range c.Phone.Countries {
 		must(numberStart.MatchString(country), "phone.countries", "phone number prefixes, for example +44")

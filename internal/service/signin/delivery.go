@@ -70,7 +70,7 @@ type receipt struct {
 	NewSIMCard bool `json:"new_sim_card"`
 }
 
-// deliver sends a code, and waits until the mail server or webhook accepts it. Codes are never queued or
+// deliver sends a code, and waits until the mail server or SMS provider accepts it. Codes are never queued or
 // retried.
 func (rq *request) deliver(cm codeMessage, language string) (got receipt, err error) {
 	words := cmp.Or(messageTemplates[language], messageTemplates["en"])
@@ -94,6 +94,11 @@ func (rq *request) deliver(cm codeMessage, language string) (got receipt, err er
 		return got, rq.callUpstream(rq.mailUpstream, func(ctx context.Context) error {
 			return rq.Mail.send(ctx, email{id: rand.Text(), to: cm.To, subject: fmt.Sprintf(words.subject, cm.Code, rq.host()), text: cm.Text}, rq.host())
 		})
+	case cm.By == bySMS && rq.Phone.Twilio.IsSet():
+		if err := processors.Phone.Admit(cm); err != nil {
+			return got, err
+		}
+		return got, rq.callUpstream(rq.phoneUpstream, func(ctx context.Context) error { return rq.Phone.Twilio.send(ctx, rq.twilio, cm.To, cm.Text) })
 	case cm.By != byMail && rq.Phone.URL != "":
 		body, err := json.Marshal(map[string]any{"type": "code." + cm.By, "timestamp": rq.Node.Now().UTC(), "data": cm})
 		if err = cmp.Or(err, processors.Phone.Admit(cm)); err != nil {
@@ -161,6 +166,21 @@ func (m Mail) send(ctx context.Context, e email, domain string) error {
 		return fmt.Errorf("%s: SMTP status %d %s", refused.Reason, refused.ErrorCode(), refused.EnhancedStatusCode())
 	}
 	return errors.New("the SMTP server did not accept the email")
+}
+
+// Check connects and authenticates to the SMTP server as domain. If to is not empty, it also sends a test email.
+func (m Mail) Check(ctx context.Context, domain, to string) error {
+	if to != "" {
+		return m.send(ctx, email{id: rand.Text(), to: to, subject: "Test email from " + domain, text: "Kith can send email from this server."}, domain)
+	}
+	client, err := m.client(ctx, domain)
+	if err != nil {
+		return err
+	}
+	if err := client.DialWithContext(ctx); err != nil {
+		return err
+	}
+	return client.Close()
 }
 
 // client returns an SMTP client whose connection is closed when ctx ends, even if the server hangs.

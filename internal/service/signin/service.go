@@ -16,6 +16,7 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
+	"net/http"
 	"net/url"
 	"slices"
 	"strings"
@@ -91,6 +92,7 @@ type Service struct {
 	budgets  budgets
 	timeout  time.Duration                        // requestTimeout, except in tests
 	after    func(time.Duration) <-chan time.Time // time.After, except in tests
+	twilio   http.RoundTripper                    // replaced in tests
 	codes    *prometheus.CounterVec
 	tenants  *tenancy.Slot[tenant]
 }
@@ -111,7 +113,7 @@ type tenant struct {
 func New(deps Deps) *Service {
 	s := &Service{
 		Deps: deps, hashPool: newHashPool(), budgets: newBudgets(), timeout: requestTimeout, after: time.After,
-		codes: newCodeCounter(deps.Metrics),
+		twilio: outbound.NewTransport(true), codes: newCodeCounter(deps.Metrics),
 	}
 	s.tenants = tenancy.NewSlot(s.newTenant)
 	for _, t := range deps.Tenants.All() {

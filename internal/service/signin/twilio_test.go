@@ -1,0 +1,72 @@
+package signin
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"net/url"
+	"strings"
+	"testing"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+var testTwilio = Twilio{AccountSID: "AC" + strings.Repeat("0", 32), AuthToken: "token", From: "+15005550006"}
+
+// fakeTwilio records the last message, or rejects it with errorCode.
+type fakeTwilio struct {
+	errorCode int
+	message   url.Values
+}
+
+func (f *fakeTwilio) RoundTrip(r *http.Request) (*http.Response, error) {
+	w := httptest.NewRecorder()
+	switch user, password, _ := r.BasicAuth(); {
+	case !strings.HasPrefix(r.URL.String(), "https://api.twilio.com/2010-04-01/Accounts/"+testTwilio.AccountSID) || r.ParseForm() != nil:
+		http.NotFound(w, r)
+	case user != testTwilio.AccountSID || password != testTwilio.AuthToken:
+		http.Error(w, `{"code": 20003, "status": 401}`, http.StatusUnauthorized)
+	case f.errorCode != 0:
+		http.Error(w, fmt.Sprintf(`{"code": %d, "status": 400, "message": %q}`, f.errorCode, r.FormValue("To")), http.StatusBadRequest)
+	default:
+		f.message = r.PostForm
+		fmt.Fprint(w, `{"status": "queued"}`)
+	}
+	return w.Result(), nil
+}
+
+func TestTwilio_DeliversCodes(t *testing.T) {
+	t.Parallel()
+	for field, sender := range map[string]string{"From": testTwilio.From, "MessagingServiceSid": "MG" + strings.Repeat("0", 32)} {
+		fx, fake, settings := newFixture(t), &fakeTwilio{}, testTwilio
+		settings.From = sender
+		fx.configure(Config{Phone: Phone{Twilio: settings}})
+		fx.twilio = fake
+		ann := fx.app()
+		sent := ann.do(&pb.SendCodeRequest{To: annNumber}).(*pb.SendCodeResponse)
+		if m := fake.message; len(m) != 3 || m.Get("To") != annNumber || m.Get(field) != sender {
+			t.Errorf("message = %v, want only To, Body and %s", m, field)
+		}
+		ann.finish(with(&pb.Proof{Challenge: sent.Challenge, Answer: sixDigits.FindString(fake.message.Get("Body"))}))
+		fake.errorCode = twilioNotMobileNumber
+		ann.refused(&pb.SendCodeRequest{To: annNumber}, entity.Invalid)
+	}
+}
+
+func TestTwilio_ErrorsHaveCodeButNoNumber(t *testing.T) {
+	t.Parallel()
+	text := fmt.Sprint(testTwilio.send(t.Context(), &fakeTwilio{errorCode: 21408}, annNumber, "hello"))
+	if !strings.Contains(text, "21408") || strings.Contains(text, annNumber) {
+		t.Errorf("error = %s", text)
+	}
+}
+
+func TestTwilio_CheckRejectsWrongToken(t *testing.T) {
+	t.Parallel()
+	s, wrong := &Service{twilio: &fakeTwilio{}}, testTwilio
+	must(t, s.CheckTwilio(t.Context(), testTwilio))
+	if wrong.AuthToken = "wrong"; s.CheckTwilio(t.Context(), wrong) == nil {
+		t.Error("a wrong token was accepted")
+	}
+}
