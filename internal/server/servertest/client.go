@@ -42,7 +42,11 @@ func (s *Server) DeviceToken(t testing.TB, user, device string, ago time.Duratio
 // Call calls a method over HTTP and returns the JSON reply. Like kith call, it uses the device "cli" and adds a request id
 // to a command that has none.
 func (s *Server) Call(user, method, request string) (string, error) {
-	token, err := s.Token("demo", user, "cli", time.Now())
+	now := time.Now()
+	if s.Config.Clock != nil {
+		now = s.Host.Now()
+	}
+	token, err := s.Token("demo", user, "cli", now)
 	if err != nil {
 		return "", err
 	}
