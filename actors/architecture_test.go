@@ -93,6 +93,7 @@ var imports = map[string]string{
 	"internal/datadir":             anything,
 	"internal/backup":              "storage storage/keyfile storage/keyring storage/objects internal/datadir",
 	"internal/demo":                anything,
+	"internal/doctor":              "actors/pb gateway/httpapi gateway/ratelimit",
 	"internal/e2ee":                "actors/entity actors/pb gateway/client gateway/wire",
 	"internal/export":              "actors/conversation actors/user actors/entity actors/pb gateway/wire internal/legal",
 	"internal/legal":               "actors/entity actors/pb actors/policy",

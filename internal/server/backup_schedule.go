@@ -189,12 +189,17 @@ func (n *Node) backupMetrics() []prometheus.Collector {
 	}
 }
 
-// backupNotices returns the console's warnings about an unsaved key, and failed, overdue and outdated backups.
+// keyReminderNotices returns the console's warning about an unsaved key.
+func (n *Node) keyReminderNotices() []monitor.Notice {
+	if reminder := n.keyConfig().KeyReminder(); reminder != "" {
+		return []monitor.Notice{{What: "Save the encryption key", Why: reminder, Page: "encryption"}}
+	}
+	return nil
+}
+
+// backupNotices returns the console's warnings about failed, overdue and outdated backups.
 func (n *Node) backupNotices() (all []monitor.Notice) {
 	now := n.Host.Now()
-	if reminder := n.keyConfig().KeyReminder(); reminder != "" {
-		all = append(all, monitor.Notice{What: "Save the encryption key", Why: reminder, Page: "encryption"})
-	}
 	if at := n.backups.failedAt.Load(); at != nil && !n.lastBackup().After(*at) { // Another node may have succeeded since.
 		all = append(all, monitor.Notice{What: "The last backup failed", Why: "See the log for details.", Page: "log"})
 	}

@@ -39,6 +39,7 @@ func (n *Node) openConsole(socket string) httpapi.Console {
 	maps.Copy(handlers, Operator{n}.staffHandlers())
 	maps.Copy(handlers, Operator{n}.botHandlers())
 	maps.Copy(handlers, Operator{n}.encryptionHandlers())
+	handlers["doctor"] = httpapi.JSONHandler(n.diagnose)
 	handlers["calls"] = httpapi.JSONHandler(n.relayStatus)
 	return httpapi.Console{Files: web.Console(), Handlers: handlers, Now: monotonicNow}
 }
@@ -50,9 +51,7 @@ func (n *Node) Notices() (all []monitor.Notice) {
 			all = append(all, monitor.Notice{What: "Health check “" + check.Name + "” is failing", Why: "Error: " + err.Error() + ".", Page: "log"})
 		}
 	}
-	all = append(all, n.encryptionNotices()...)
-	all = append(all, n.backupNotices()...)
-	all = append(all, n.relayNotices()...)
+	all = slices.Concat(all, n.encryptionNotices(), n.keyReminderNotices(), n.backupNotices(), n.relayNotices())
 	if n.ReloadFailed.Load() {
 		all = append(all, monitor.Notice{What: "Some changed settings are not in effect", Why: "The last reload (SIGHUP) failed to apply " +
 			"them. See the log for details.", Page: "configuration"})

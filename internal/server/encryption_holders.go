@@ -120,8 +120,13 @@ func isMissing(path string) bool {
 // isOnDataDisk reports whether a holder's key or token is on the data directory's file system. A command's
 // credentials are unknown, and are assumed to be elsewhere.
 func (n *Node) isOnDataDisk(h keyring.HolderConfig) bool {
-	var secret, data syscall.Stat_t
-	return syscall.Stat(cmp.Or(h.File, h.TokenFile), &secret) == nil && syscall.Stat(n.Config.DataDir, &data) == nil && secret.Dev == data.Dev
+	return onSameDisk(cmp.Or(h.File, h.TokenFile), n.Config.DataDir)
+}
+
+// onSameDisk reports whether two paths exist on one file system.
+func onSameDisk(a, b string) bool {
+	var statA, statB syscall.Stat_t
+	return syscall.Stat(a, &statA) == nil && syscall.Stat(b, &statB) == nil && statA.Dev == statB.Dev
 }
 
 // runHolderProbes checks the key holders at startup and then periodically, until the node stops.

@@ -1,0 +1,179 @@
+package cli
+
+import (
+	"bufio"
+	"bytes"
+	"cmp"
+	_ "embed" // for go:embed
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/mail"
+	"os"
+	"os/user"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"text/template"
+
+	"golang.org/x/sys/unix"
+
+	"kith/actors/policy"
+	"kith/internal/config"
+	"kith/internal/datadir"
+	"kith/storage"
+	"kith/storage/keyfile"
+	"kith/storage/keyring"
+)
+
+// These match deploy/kith.service.
+const systemConfigFile, systemUser = "/etc/kith/kith.toml", "kith"
+
+//go:embed init.toml.tmpl
+var initTemplate string
+
+var (
+	domainName = regexp.MustCompile(`(?i)^([a-z0-9]([a-z0-9-]*[a-z0-9])?\.)+[a-z][a-z0-9-]+$`)
+	smtpServer = regexp.MustCompile(`^([\w.-]+|\[[0-9a-fA-F:]+\])(:\d{1,5})?$`)
+)
+
+// InitCmd writes the configuration of a public server.
+type InitCmd struct {
+	File    string `name:"config" short:"c" env:"KITH_CONFIG" default:"/etc/kith/kith.toml" type:"path" help:"Configuration file to create. The encryption key is created next to it."`
+	DataDir string `name:"data-dir" env:"KITH_DATA_DIR" default:"/var/lib/kith" type:"path" help:"Directory for the server's data."`
+	Tenant  string `default:"main" help:"Name of the tenant that owns all users and chats. It cannot be changed later."`
+
+	Domain     string `placeholder:"NAME" help:"Domain name that users open, such as chat.example.com."`
+	TLS        string `name:"tls" placeholder:"auto|proxy" help:"Use auto to get a certificate from Let's Encrypt and accept its terms, or proxy if a reverse proxy on this machine handles TLS."`
+	Profile    string `placeholder:"NAME" help:"Policy profile, such as standard."`
+	MailServer string `placeholder:"HOST:PORT" help:"SMTP server for sign-up codes, or none."`
+	MailFrom   string `placeholder:"ADDRESS" help:"Sender of the emails."`
+	MailUser   string `placeholder:"NAME" help:"SMTP user, or none. The password is read from standard input."`
+
+	MailPassword string `kong:"-"`
+}
+
+// Help returns the detailed help for `kith init`.
+func (InitCmd) Help() string {
+	return "Examples:\n\n  sudo kith init\n  kith init --domain chat.example.com --tls auto --profile standard --mail-server none\n\n" +
+		"Asks for each value that has no flag. It never overwrites a file. For a file with all settings, run kith config init."
+}
+
+// Run implements `kith init`.
+func (c *InitCmd) Run() error { return c.Execute(os.Stdin, os.Stdout) }
+
+// Execute is like Run, but takes its inputs and outputs as arguments.
+func (c *InitCmd) Execute(in io.Reader, out io.Writer) error {
+	if err := c.checkPaths(); err != nil {
+		return err
+	}
+	if err := c.ask(&prompter{in: bufio.NewScanner(in), out: out}); err != nil {
+		return err
+	}
+	if err := c.write(); err != nil {
+		return err
+	}
+	start, proxy, flag := "systemctl enable --now kith (in Compose: docker compose up -d)", "", ""
+	if c.File != systemConfigFile {
+		flag = " -c " + shellQuote(c.File)
+		start = "kith serve" + flag
+	}
+	if c.TLS == "proxy" {
+		proxy = "\n     Make your proxy forward to 127.0.0.1:8000, as in deploy/nginx.conf."
+	}
+	_, err := fmt.Fprintf(out, `
+Wrote %s. Next:
+
+  1. Copy %s to a password manager.
+     Without it, the data and all backups are lost.
+  2. Point %s to this machine.
+     Open port 443 (TCP) and port 3478 (UDP and TCP).%s
+  3. Start: %s
+  4. Check: kith doctor%s
+  5. Sign up at https://%[3]s
+`, c.File, c.KeyFile(), c.Domain, proxy, start, flag)
+	return err
+}
+
+// KeyFile returns the path of the encryption key.
+func (c *InitCmd) KeyFile() string { return filepath.Join(filepath.Dir(c.File), "encryption.key") }
+
+// checkPaths fails before any question is asked if the server is already set up, or if the file cannot be created.
+func (c *InitCmd) checkPaths() error {
+	if _, err := os.Lstat(c.File); err == nil {
+		return fmt.Errorf("%s already exists; edit it, or choose another file with --config", c.File)
+	}
+	if used, _ := storage.IsStore(filepath.Join(c.DataDir, datadir.Store)); used { // The server reports an unreadable directory.
+		return fmt.Errorf("%s already has data, which a new key cannot open; choose another --data-dir, or write the configuration by hand", c.DataDir)
+	}
+	dir := filepath.Dir(c.File)
+	if err := cmp.Or(os.MkdirAll(dir, 0o755), unix.Access(dir, unix.W_OK)); err != nil {
+		return fmt.Errorf("cannot write to %s: %w; use sudo, or pass --config and --data-dir", dir, err)
+	}
+	return nil
+}
+
+func (c *InitCmd) ask(p *prompter) error {
+	const none, submissionPort = "none", "587"
+	oneOf := func(all ...string) func(string) bool { return func(s string) bool { return slices.Contains(all, s) } }
+	// The dev and bench profiles have no rate limits.
+	profiles := slices.DeleteFunc(slices.Clone(policy.ProfileNames()), oneOf(config.DevProfile, "bench"))
+	p.ask(&c.Domain, question{"domain", "Domain", "Enter the name that users will open, such as chat.example.com.", "", domainName.MatchString})
+	c.Domain = strings.ToLower(c.Domain)
+	p.ask(&c.TLS, question{"tls", "TLS", "Choose auto to get a certificate from Let's Encrypt and accept its terms " +
+		"(letsencrypt.org/repository), or proxy if a reverse proxy on this machine handles TLS.", "auto", oneOf("auto", "proxy")})
+	p.ask(&c.Profile, question{"profile", "Profile", "Choose a set of privacy rules and limits: " + strings.Join(profiles, ", ") + ".",
+		config.DefaultProfile, oneOf(profiles...)})
+	p.ask(&c.MailServer, question{"mail-server", "Mail server", "Enter the SMTP server for sign-up codes, such as smtp.example.com:587. " +
+		"With none, users sign up with a username and a password, which they cannot reset.", none, smtpServer.MatchString})
+	if c.MailServer == none {
+		return p.err
+	}
+	if _, _, err := net.SplitHostPort(c.MailServer); err != nil {
+		c.MailServer += ":" + submissionPort
+	}
+	p.ask(&c.MailFrom, question{"mail-from", "Sender", "Enter an email address that this server lets you send from.", "noreply@" + c.Domain,
+		func(s string) bool { _, err := mail.ParseAddress(s); return err == nil }})
+	p.ask(&c.MailUser, question{"mail-user", "SMTP user", "Enter the user name for the mail server.", none, func(string) bool { return true }})
+	if c.MailUser != none {
+		c.MailPassword = p.askPassword("SMTP password")
+	}
+	return p.err
+}
+
+func (c *InitCmd) write() error {
+	quote := func(s string) (string, error) { // A JSON string is also a TOML string.
+		var b strings.Builder
+		err := printJSON(&b, s)
+		return strings.TrimSpace(b.String()), err
+	}
+	var text bytes.Buffer
+	if err := template.Must(template.New("").Funcs(template.FuncMap{"quote": quote}).Parse(initTemplate)).Execute(&text, c); err != nil {
+		return err
+	}
+	if err := keyfile.Make(c.File, text.Bytes()); err != nil {
+		return err
+	}
+	_, err := config.Load(config.Flags{File: c.File}, nil)
+	if err == nil {
+		err = keyring.MakeKeyFile(c.KeyFile()) // It keeps an existing key.
+	}
+	if err != nil {
+		return errors.Join(err, os.Remove(c.File))
+	}
+	return c.giveToSystemUser()
+}
+
+// giveToSystemUser lets the systemd service read the files that root has created for it.
+func (c *InitCmd) giveToSystemUser() error {
+	account, err := user.Lookup(systemUser)
+	if err != nil || os.Geteuid() != 0 || c.File != systemConfigFile {
+		return nil
+	}
+	uid, _ := strconv.Atoi(account.Uid) // IDs are decimal on Unix.
+	gid, _ := strconv.Atoi(account.Gid)
+	return errors.Join(os.Chown(c.KeyFile(), uid, gid), os.Chown(c.File, 0, gid), os.Chmod(c.File, 0o640))
+}

@@ -1,0 +1,83 @@
+package cli
+
+import (
+	"io"
+	"maps"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"kith/internal/config"
+	"kith/internal/server/servertest"
+	"kith/internal/service/signin"
+)
+
+func newInitCmd(dir string) *InitCmd {
+	return &InitCmd{File: filepath.Join(dir, "kith.toml"), DataDir: filepath.Join(dir, "data"), Tenant: "main"}
+}
+
+func runInit(c *InitCmd, answers ...string) error {
+	return c.Execute(strings.NewReader(strings.Join(answers, "\n")+"\n"), io.Discard)
+}
+
+func TestInit_WritesAnswers(t *testing.T) {
+	t.Parallel()
+	const password = ` p"\<ä> `
+	c := newInitCmd(t.TempDir())
+	must(t, runInit(c, "https://chat.example.com", "Chat.Example.com", "", "dev", "baba", "smtp.example.com", "", "codes", password))
+	cfg, err := config.Load(config.Flags{File: c.File}, nil)
+	must(t, err)
+	got, want := cfg.Tenants["main"], signin.Mail{Server: "smtp.example.com:587", From: "noreply@chat.example.com", User: "codes", Password: password}
+	if got.SignIn.Mail != want || got.Profile != "baba" || cfg.TLS.Name() != "chat.example.com" {
+		t.Errorf("unexpected configuration:\n%s", servertest.ReadFile(t, c.File))
+	}
+	if info, _ := os.Stat(c.File); info.Mode() != 0o600 {
+		t.Errorf("mode = %v, want 0600", info.Mode())
+	}
+}
+
+func TestInit_EveryProfileStartsWithoutWarnings(t *testing.T) {
+	t.Parallel()
+	for _, profile := range []string{"standard", "kaliu", "baba", "easemob", "chatters"} {
+		c := newInitCmd(t.TempDir())
+		must(t, runInit(c, "chat.example.com", "proxy", profile, ""))
+		flags := servertest.Flags("")
+		flags.File = c.File
+		cfg, err := config.Load(flags, nil)
+		must(t, err)
+		if _, err := servertest.Start(t, cfg); err != nil || cfg.Warnings() != nil {
+			t.Errorf("%s: error = %v, warnings = %q", profile, err, cfg.Warnings())
+		}
+	}
+}
+
+func TestInit_ChangesNothingOnError(t *testing.T) {
+	t.Parallel()
+	for want, prepare := range map[string]func(*InitCmd){
+		"already exists":      func(c *InitCmd) { must(t, os.WriteFile(c.File, nil, 0o600)) },
+		"already has data":    func(c *InitCmd) { startServer(t, c.DataDir).Close(t) },
+		"--profile":           func(c *InitCmd) { c.Profile = "bench" },
+		"pass --mail-user":    func(c *InitCmd) { c.MailServer = "localhost:25" },
+		"mail.server must be": func(c *InitCmd) { c.MailServer, c.MailUser = "localhost:99999", "none" },
+	} {
+		dir := t.TempDir()
+		c := newInitCmd(dir)
+		prepare(c)
+		before := hashTree(t, dir)
+		servertest.WantError(t, "kith init", runInit(c, "chat.example.com", "", "", ""), want)
+		if !maps.Equal(hashTree(t, dir), before) {
+			t.Errorf("%s: files were changed", want)
+		}
+	}
+}
+
+func TestInit_KeepsExistingKey(t *testing.T) {
+	t.Parallel()
+	c, key := newInitCmd(t.TempDir()), strings.Repeat("ab", 32)
+	must(t, os.WriteFile(c.KeyFile(), []byte(key), 0o600))
+	must(t, runInit(c, "chat.example.com", "", "", ""))
+	if string(servertest.ReadFile(t, c.KeyFile())) != key {
+		t.Error("the key was replaced")
+	}
+}

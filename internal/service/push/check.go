@@ -1,0 +1,55 @@
+package push
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+	"sync"
+	"time"
+
+	"kith/actors/pb"
+)
+
+// browserServices are the Web Push services of Chrome, Firefox and Safari.
+var browserServices = []string{fcmURL, "https://updates.push.services.mozilla.com", "https://web.push.apple.com"}
+
+// Check returns an error if a push service is unreachable, or if Google rejects the FCM key. It sends no
+// notification, so it tests neither the APNs key nor the webhook.
+func (c Config) Check(ctx context.Context, version string) error {
+	client := newHTTPClient(Deps{Version: version, Now: time.Now})
+	defer client.close()
+	providers, err := c.providers(client)
+	if err != nil {
+		return err
+	}
+	var urls []string
+	if a, ok := providers[pb.PushAddress_APNS].(*apns); ok {
+		urls = append(urls, a.url)
+	}
+	if err := client.checkReachable(ctx, append(urls, browserServices...)); err != nil {
+		return err
+	}
+	if f, ok := providers[pb.PushAddress_FCM].(*fcm); ok {
+		if token, failure := f.accessToken(ctx); token == nil {
+			return fmt.Errorf("no access token for push.fcm.key_file: %s", failure.outcome)
+		}
+	}
+	return nil
+}
+
+// checkReachable returns an error with one line for each URL that sends no HTTP response.
+func (c *httpClient) checkReachable(ctx context.Context, urls []string) error {
+	errs := make([]error, len(urls))
+	var requests sync.WaitGroup
+	for i, url := range urls {
+		requests.Go(func() {
+			if result := c.post(ctx, true, url, http.Header{}, nil); result.status == 0 {
+				errs[i] = fmt.Errorf("%s: %w", strings.TrimPrefix(url, "https://"), result.err)
+			}
+		})
+	}
+	requests.Wait()
+	return errors.Join(errs...)
+}
