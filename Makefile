@@ -33,6 +33,9 @@ endif
 build: ## build bin/kith; DEBUG=1 keeps debug information
 	@$(SCRIPTS)/build
 
+release: ## build archives, packages and images in bin/release; VERSION=1.0.0, ARCHS="amd64 arm64"
+	@$(SCRIPTS)/release
+
 generate: ## regenerate code and the API reference from the .proto files
 	cd internal/tools && go run ./generate -root ../..
 

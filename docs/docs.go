@@ -124,7 +124,8 @@ func (s *site) chapters() []chapter {
 			guide("developer-portal", "Sign up, create an app, and manage its keys, usage and plan."),
 		}},
 		{"How-to guides: servers", []page{
-			guide("operating", "Put Kith on the internet, with TLS and email sign-up."),
+			guide("install", "Set up a public server from the package, and check it with kith doctor."),
+			guide("operating", "Set up a server by hand, behind nginx or another proxy."),
 			guide("sizing", "Size a server for 1,000, 100,000 or a million users."),
 			guide("configuration", "Set up tenants, profiles, limits and signing keys."),
 			guide("storage", "Store files on disk or in S3, limit growth, and recover from disk problems."),

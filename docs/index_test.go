@@ -16,7 +16,7 @@ const indexHeader = `<!-- Generated from chapters in docs.go: go test ./docs -ru
 
 # Kith documentation
 
-To build an app, start with [the first tutorial](guide.md). To deploy Kith, see [Run a public server](operating.md).
+To build an app, start with [the first tutorial](guide.md). To deploy Kith, see [Install Kith](install.md).
 To work on Kith itself, read the [architecture overview](../ARCHITECTURE.md) and the [design decisions](decisions/README.md).
 
 Every Kith server serves these guides, along with an interactive reference for each API method and an OpenAPI

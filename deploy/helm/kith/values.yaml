@@ -1,6 +1,6 @@
 # See deploy/README.md for setup instructions.
 
-# The image that you built from deploy/Containerfile.
+# The image from make release, in your registry.
 image: kith:latest
 
 # The address at which clients reach the ingress.

@@ -168,7 +168,7 @@ func TestChart_GatewaysReadOnlyTheirOwnSecret(t *testing.T) {
 
 func TestSystemdUnit_Verifies(t *testing.T) {
 	unit := filepath.Join(t.TempDir(), "kith.service")
-	text := strings.NewReplacer("/usr/local/bin/kith", "/bin/true", "/bin/kill", "/bin/true").Replace(read(t, "kith.service")) // They must be installed.
+	text := strings.NewReplacer("ExecStart=kith", "ExecStart=true", "/bin/kill", "/bin/true").Replace(read(t, "kith.service")) // They must be installed.
 	if err := os.WriteFile(unit, []byte(text), 0o644); err != nil {
 		t.Fatal(err)
 	}
