@@ -106,7 +106,9 @@ func (s Site) probe(ctx context.Context, bodyBytes int) (*http.Response, error) 
 		return nil, err
 	}
 	req.Header.Set("X-Forwarded-For", forgedAddress)
-	resp, err := (&http.Transport{DisableKeepAlives: true, TLSClientConfig: &tls.Config{RootCAs: s.Roots}}).RoundTrip(req)
+	req.Header.Set("Expect", "100-continue") // Send the body only after the server has finished the TLS handshake.
+	transport := &http.Transport{DisableKeepAlives: true, ExpectContinueTimeout: time.Second, TLSClientConfig: &tls.Config{RootCAs: s.Roots}}
+	resp, err := transport.RoundTrip(req)
 	if err != nil {
 		return nil, err
 	}
