@@ -21,7 +21,7 @@ func storeNotice(tx *entity.Tx, req *pb.StoreSecurityNoticeRequest) (*pb.Service
 			break
 		}
 	}
-	notice := &pb.SecurityNotice{Id: req.Id, Text: req.Text, At: tx.Now().UnixMilli(), EmailPending: user.Emails.Has(tx)}
+	notice := &pb.SecurityNotice{Id: req.Id, Text: req.Text, At: tx.Now().UnixMilli(), EmailPending: securityEmails.Of(tx) && user.Emails.Has(tx)}
 	notices.Put(tx, pb.SecurityNoticeKey{Id: req.Id}, notice)
 	if notice.EmailPending {
 		tx.Emit(&pb.SecurityEmailDue{Id: req.Id})

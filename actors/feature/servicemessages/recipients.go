@@ -24,7 +24,7 @@ func recipient(v *entity.View, req *pb.ServiceRecipientRequest) (*pb.ServiceReci
 	if account.GetCreatedAt() == 0 || account.CreatedAt > req.ExistedAt {
 		return &pb.ServiceRecipientResponse{}, nil
 	}
-	resp := &pb.ServiceRecipientResponse{UserId: account.UserId, GetsEmail: isSecurity(req.Category) && user.Emails.Has(v)}
+	resp := &pb.ServiceRecipientResponse{UserId: account.UserId, GetsEmail: isSecurity(req.Category) && securityEmails.Of(v) && user.Emails.Has(v)}
 	switch req.Category {
 	case pb.ServiceMessage_SURVEY:
 		resp.OptedOut = settings.Edit(v).SurveysOff

@@ -70,6 +70,10 @@ var (
 		Promised: map[string][2]bool{"chatters": {false, false}},
 		About:    "lets users opt in to marketing messages from the operator. The chatters profile promises to send none."})
 	marketing = policy.NewPurpose("marketing", 1, "to send you news and offers in the Service Notifications chat", marketingEnabled)
+
+	securityEmails = policy.NewBool("security_emails", true, policy.Setting[bool]{
+		Profiles: map[string]bool{"chatters": false},
+		About:    "also sends security and incident notices to a user's sign-in email address. The chatters profile promises to use that address only for codes."})
 )
 
 func send(tx *entity.Tx, req *pb.SendServiceMessageRequest) (*pb.SendServiceMessageResponse, error) {
