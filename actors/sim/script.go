@@ -137,6 +137,8 @@ type Server struct {
 	Restored int64
 	// Mutant activates a deliberate bug in the server's Steps.
 	Mutant mutant.Switch
+	// Tamper, if set, changes the outcome of each Step before it is committed, to simulate a bug.
+	Tamper func(method string, out *entity.Outcome)
 	// OnEvent, if it is set, receives every event and every signal.
 	OnEvent func(*entity.Event)
 	// Online, if it is set, reports whether a user is connected.
@@ -316,15 +318,9 @@ func (s *Server) setPolicy(profile string, keys []datadriven.CmdArg) error {
 		return fmt.Errorf("unknown profile %s", profile)
 	}
 	for _, key := range keys {
-		k := policy.KeyOf(key.Key)
-		if k == nil || len(key.Vals) != 1 {
-			return fmt.Errorf("a policy key must have the form key=value, got %s", key.Key)
-		}
-		value, err := policyValue(k.Value(&p), key.Vals[0])
-		if err != nil {
+		if err := Override(&p, key.String()); err != nil {
 			return err
 		}
-		k.Set(&p, value)
 	}
 	s.policy = &p
 	return nil
@@ -580,6 +576,10 @@ func (s *Server) stepOnce(ref entity.Ref, step func(*entity.Memory) entity.Outco
 	}
 	if err := warm.CheckFrozen(); err != nil {
 		return out, err
+	}
+	if s.Tamper != nil {
+		s.Tamper(s.network.method, &out)
+		delete(s.memories, ref) // It has cached the original writes.
 	}
 	st := s.storeOf(ref.Shard())
 	if s.commit(st, out.Writes); len(out.Writes) > 0 {

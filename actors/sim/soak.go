@@ -28,6 +28,11 @@ type Soak struct {
 	PerDay     int    // calls per day
 	MessageTTL uint32 // in seconds, for every conversation; zero means no expiry
 
+	// Promised, if set, replaces Policy as the source of the retention periods that are checked.
+	Promised *policy.Policy
+	// Daily, if set, makes additional calls at the start of each day.
+	Daily func(day int, call func(user, method string, req proto.Message) proto.Message)
+
 	// StatsDays lists days in ascending order. After each of them the node is restarted and its
 	// stored rows are counted. The simulation ends with the last one.
 	StatsDays []int
@@ -39,6 +44,8 @@ type StoreStats struct {
 	Tables map[string]RowStats // by table name; log events are split by class
 	All    RowStats
 	Disk   int64 // total file size in bytes
+	// Expired counts the rows that were deleted on time since the first day, by table name.
+	Expired map[string]int
 }
 
 // RowStats is a number of rows and the total size of their keys and values.
@@ -52,7 +59,7 @@ func (s Soak) Run(features ...entity.Feature) ([]StoreStats, map[string]CallCoun
 		return nil, nil, err
 	}
 	t := &soakRun{
-		soak: s, reg: reg, tally: map[string]CallCounts{},
+		soak: s, reg: reg, tally: map[string]CallCounts{}, expired: map[string]int{},
 		world: &world{
 			rng: rand.New(rand.NewPCG(s.Seed, 0)), reg: reg, trace: func(string, ...any) {},
 			disk: vfs.NewMem(), clocks: newClocks(),
@@ -65,6 +72,9 @@ func (s Soak) Run(features ...entity.Feature) ([]StoreStats, map[string]CallCoun
 	t.createConversations()
 	var all []StoreStats
 	for day := 1; day <= s.StatsDays[len(s.StatsDays)-1] && t.world.failure == nil; day++ {
+		if s.Daily != nil {
+			s.Daily(day, t.call)
+		}
 		t.runDay()
 		if slices.Contains(s.StatsDays, day) {
 			all = append(all, t.collectStats(day))
@@ -84,6 +94,7 @@ type soakRun struct {
 	conversations []*soakConversation
 	calls         int
 	expiries      map[string]time.Time // expiry times of the previous day's rows; see checkRetention
+	expired       map[string]int       // see StoreStats.Expired
 }
 
 // A soakConversation is a conversation with its recent messages.
@@ -328,7 +339,7 @@ func (t *soakRun) pickRecentMessage(p *soakConversation) recentMessage {
 // collectStats restarts the node, and counts and checks the stored rows.
 func (t *soakRun) collectStats(day int) StoreStats {
 	w := t.world
-	c := StoreStats{Day: day, Tables: map[string]RowStats{}}
+	c := StoreStats{Day: day, Tables: map[string]RowStats{}, Expired: maps.Clone(t.expired)}
 	if err := w.db.Close(); err != nil {
 		w.fail("close the store: %w", err)
 		return c

@@ -1,10 +1,12 @@
 package sim
 
 import (
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"time"
 
+	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/reflect/protoregistry"
@@ -16,6 +18,9 @@ import (
 
 // graceHours is how long data may outlive its retention period. It allows for the hourly sweep.
 const graceHours = 1.5
+
+// ErrRetention is returned by a Soak in which a row was deleted too early or too late.
+var ErrRetention = errors.New("wrong retention")
 
 // checkRetention runs daily, and checks that no row has outlived its retention period or was deleted
 // early.
@@ -50,25 +55,29 @@ func (t *soakRun) checkRetention() {
 		w.fail("read the store: %w", err)
 	}
 	for key, end := range t.expiries {
-		if _, there := ends[key]; !there && (end.IsZero() || end.After(now)) {
-			w.fail("the row %x was deleted; it had to stay until %s, which is later than %s", key, end, now)
+		if _, there := ends[key]; there {
+			continue
 		}
+		table, _ := t.reg.TableOf([]byte(key)) // Yesterday's scan checked the key.
+		if end.IsZero() || end.After(now) {
+			w.fail("%w: the %s row %x was deleted; it had to stay until %s, which is later than %s", ErrRetention, table, key, end, now)
+		}
+		t.expired[table]++
 	}
 	t.expiries = ends
 }
 
 func (t *soakRun) checkNotOverdue(key string, end, now time.Time) {
 	if !end.IsZero() && now.Sub(end).Hours() > graceHours {
-		t.world.fail("the row %x is still there; it had to be deleted by %s, and it is %s", key, end, now)
+		t.world.fail("%w: the row %x is still there; it had to be deleted by %s, and it is %s", ErrRetention, key, end, now)
 	}
 }
 
 // rowExpiry returns the time at which a row must be deleted, or zero if only a user can delete it. limited
 // is false if the row has no time-based retention rule.
 func (t *soakRun) rowExpiry(table string, key, val []byte) (end time.Time, limited bool) {
-	pol := &t.soak.Policy
-	switch table {
-	case "Log":
+	pol := cmp.Or(t.soak.Promised, &t.soak.Policy)
+	if table == "Log" {
 		at, err := entity.TimeOf(key, val)
 		if err != nil {
 			t.world.fail("an event: %w", err)
@@ -84,15 +93,21 @@ func (t *soakRun) rowExpiry(table string, key, val []byte) (end time.Time, limit
 			return end, true
 		}
 		return at.Add(life), true
-	case "StoredReply":
-		const hourAt = 16 // skips the entity prefix and the table number
-		return time.Unix(int64(binary.BigEndian.Uint32(key[hourAt:])+1)*8*3600, 0).Add(entity.RequestWindow.Of(pol)), true
 	}
 	row, err := protoregistry.GlobalTypes.FindMessageByName(protoreflect.FullName("kith.v1." + table))
 	if err != nil {
 		return end, false
 	}
 	option := proto.GetExtension(row.Descriptor().Options(), pb.E_Table).(*pb.Table)
+	keep := time.Duration(0)
+	if option.Keep != "" {
+		keep = policy.KeyOf(option.Keep).Value(pol).(time.Duration)
+	}
+	if len(option.Key) > 0 && option.Key[0] == pb.Table_HOUR {
+		const entityBytes, bucketSeconds = 15, 8 * 3600
+		bucket := key[entityBytes+protowire.SizeVarint(uint64(option.Number)):]
+		return time.Unix(int64(binary.BigEndian.Uint32(bucket)+1)*bucketSeconds, 0).Add(keep), true
+	}
 	if option.At == "" {
 		return end, false
 	}
@@ -101,9 +116,5 @@ func (t *soakRun) rowExpiry(table string, key, val []byte) (end time.Time, limit
 		t.world.fail("a row of the table %s: %w", table, err)
 	}
 	at := m.Get(row.Descriptor().Fields().ByName(protoreflect.Name(option.At))).Int()
-	keep := time.Duration(0)
-	if option.Keep != "" {
-		keep = policy.KeyOf(option.Keep).Value(pol).(time.Duration)
-	}
 	return time.UnixMilli(at).Add(keep), at != 0
 }
