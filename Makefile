@@ -68,7 +68,7 @@ test-all: ## run everything that CI runs: test, then test-slow
 	@$(MAKE) --keep-going test test-slow
 
 nightly: ## run all Go tests under the race detector, long simulations, fuzzing and the soak test
-	@$(MAKE) --keep-going race sim cluster-sim fuzz soak broadcast endurance FOR=$(or $(FOR),1h) FUZZTIME=$(or $(FUZZTIME),5m)
+	@$(MAKE) --keep-going race sim cluster-sim fuzz soak retention broadcast endurance FOR=$(or $(FOR),1h) FUZZTIME=$(or $(FUZZTIME),5m)
 
 broadcast: ## kill a server while it sends a notice to USERS=100000 users
 	cd test/clients && $(GO_TEST) -v -count 1 -timeout 1h -run TestServiceMessages_SurviveKill . -notice-users $(or $(USERS),100000)
@@ -115,6 +115,9 @@ cluster-faults: build ## inject faults into real nodes under load; needs root; F
 
 soak: ## simulate four months of steady load; PERDAY=n sets the calls per day
 	$(GO_TEST) ./test/features -run 'TestSoak$$' -timeout 0 -perday $(or $(PERDAY),1000) -v
+
+retention: ## simulate three years under each privacy policy, and check when rows are deleted
+	$(GO_TEST) ./test/features -run TestClaims_Retention -timeout 0 -retention-days 1096
 
 attack: ## simulate attacks on location privacy, and write the results to geo/ATTACK.md
 	@$(SCRIPTS)/attack

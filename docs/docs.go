@@ -156,6 +156,7 @@ func (s *site) chapters() []chapter {
 		}},
 		{"Concepts", []page{
 			guide("guarantees", "What Kith guarantees about durability, ordering, access and deletion."),
+			guide("claims", "What the privacy policy of each profile promises, and how each promise is checked."),
 			guide("limitations", "Known limitations and their workarounds."),
 		}},
 	}

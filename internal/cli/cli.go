@@ -19,6 +19,7 @@ import (
 type commandLine struct {
 	Init    InitCmd    `cmd:"" help:"Set up a public server: ask a few questions, and write its configuration."`
 	Doctor  DoctorCmd  `cmd:"" help:"Check a running server's TLS, proxy, mail, push, relay, keys and backups."`
+	Policy  PolicyCmd  `cmd:"" help:"Check a running server against the privacy policy of its profile."`
 	Serve   ServeCmd   `cmd:"" help:"Run a server."`
 	Gateway GatewayCmd `cmd:"" help:"Run a stateless gateway, which holds client connections for a cluster."`
 	Dev     DevCmd     `cmd:"" help:"Run a development server with simulated users."`

@@ -34,10 +34,15 @@ func (DoctorCmd) Help() string {
 
 // Run implements `kith doctor`.
 func (c *DoctorCmd) Run() error {
-	if _, err := os.Stat(systemConfigFile); !errors.Is(err, fs.ErrNotExist) && c.File+c.DataDir+c.Addr+os.Getenv("KITH_CONFIG") == "" {
-		c.File = systemConfigFile
-	}
+	c.defaultToSystemConfig()
 	return c.Execute(os.Stdout)
+}
+
+// defaultToSystemConfig selects the installed server, unless the flags or the environment name another.
+func (f *AdminFlags) defaultToSystemConfig() {
+	if _, err := os.Stat(systemConfigFile); !errors.Is(err, fs.ErrNotExist) && f.File+f.DataDir+f.Addr+os.Getenv("KITH_CONFIG") == "" {
+		f.File = systemConfigFile
+	}
 }
 
 // Execute is like Run, but takes its inputs and outputs as arguments.

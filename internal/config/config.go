@@ -9,6 +9,7 @@ import (
 
 	"kith/actors/cluster"
 	"kith/actors/host"
+	"kith/actors/mutant"
 	"kith/actors/policy"
 	"kith/gateway/certs"
 	"kith/gateway/httpapi"
@@ -125,6 +126,8 @@ type Config struct {
 	ClockSpeed uint16          `toml:"-"`
 	// Clock replaces the system clock in tests.
 	Clock host.Clock `toml:"-"`
+	// Mutant activates a deliberate bug in tests.
+	Mutant mutant.Switch `toml:"-"`
 	// Rehearsal is true if the data directory is a test copy from `kith restore --rehearsal`.
 	Rehearsal bool `toml:"-"`
 }

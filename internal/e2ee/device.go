@@ -11,6 +11,7 @@ import (
 	"maunium.net/go/mautrix/crypto/goolm/account"
 
 	"kith/actors/entity"
+	"kith/actors/mutant"
 	"kith/actors/pb"
 	"kith/gateway/client"
 )
@@ -42,6 +43,8 @@ type Config struct {
 	Replace bool
 	// Now returns the current time. Default: time.Now.
 	Now func() time.Time
+	// Mutant activates a deliberate bug in tests.
+	Mutant mutant.Switch
 }
 
 // A Device holds the keys and chats of one device of a user.

@@ -56,6 +56,7 @@ func (n *Node) translationService() service {
 			n.translations = translate.New(translate.Deps{
 				Registry: n.registry, Node: n.Host, Files: n.Files, Register: n.processorRegister, Reviewer: n.assistants.Reviewer, Steady: monotonicNow, Log: n.Log,
 				Tenants: n.Tenants, Settings: func(t *tenancy.Tenant) translate.Tenant { return n.configOf(t).TranslationConfig(t.Name) }, Pool: n.outbound,
+				Mutant: n.Config.Mutant,
 			})
 			return nil
 		},

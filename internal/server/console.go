@@ -40,6 +40,7 @@ func (n *Node) openConsole(socket string) httpapi.Console {
 	maps.Copy(handlers, Operator{n}.botHandlers())
 	maps.Copy(handlers, Operator{n}.encryptionHandlers())
 	handlers["doctor"] = httpapi.JSONHandler(n.diagnose)
+	handlers["policy/check"] = httpapi.JSONHandler(n.checkPolicy)
 	handlers["calls"] = httpapi.JSONHandler(n.relayStatus)
 	return httpapi.Console{Files: web.Console(), Handlers: handlers, Now: monotonicNow}
 }

@@ -18,7 +18,7 @@ import (
 	"kith/internal/monitor"
 )
 
-// A diagnosis is one run of `kith doctor`. The checks run in the server, so that they use its current
+// A diagnosis is one run of `kith doctor` or `kith policy check`. The checks run in the server, so that they use its current
 // settings, permissions and network.
 type diagnosis struct {
 	*Node
@@ -32,17 +32,13 @@ type findings = []doctor.Finding
 
 // diagnose handles POST /admin/doctor.
 func (n *Node) diagnose(_ string, req doctor.Request) (findings, error) {
-	tenant, err := n.tenantNamed(req.Tenant)
-	if err != nil {
-		return nil, err
-	}
-	public, err := url.Parse(n.PublicURL(tenant.Name))
+	d, err := n.newDiagnosis(req)
 	if err != nil {
 		return nil, err
 	}
 	ctx, cancel := context.WithTimeout(n.HTTP.Context(), doctor.Timeout)
 	defer cancel()
-	d := diagnosis{n, ctx, tenant, doctor.Site{URL: public, ProbePath: n.proxyProbePath()}, req.Email}
+	d.ctx = ctx
 	checks := []struct {
 		name string
 		run  func() findings
@@ -65,6 +61,18 @@ func (n *Node) diagnose(_ string, req doctor.Request) (findings, error) {
 	}
 	running.Wait()
 	return slices.Concat(results...), nil
+}
+
+func (n *Node) newDiagnosis(req doctor.Request) (diagnosis, error) {
+	tenant, err := n.tenantNamed(req.Tenant)
+	if err != nil {
+		return diagnosis{}, err
+	}
+	public, err := url.Parse(n.PublicURL(tenant.Name))
+	if err != nil {
+		return diagnosis{}, err
+	}
+	return diagnosis{n, n.HTTP.Context(), tenant, doctor.Site{URL: public, ProbePath: n.proxyProbePath()}, req.Email}, nil
 }
 
 func (n *Node) mountProxyProbe(h *httpapi.Server) error {

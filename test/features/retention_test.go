@@ -6,29 +6,9 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/feature"
 	"kith/actors/pb"
 	"kith/actors/policy"
-	"kith/actors/sim"
 )
-
-// TestRetention_HoldsForOneYear simulates a year of a town in each product. The simulation checks every day that
-// nothing is older than the product promises, and that nothing is gone too early.
-func TestRetention_HoldsForOneYear(t *testing.T) {
-	skipIfShort(t)
-	t.Parallel()
-	const days, perDay = 365, 12
-	for _, profile := range []string{"kaliu", "baba", "easemob", "chatters"} {
-		t.Run(profile, func(t *testing.T) {
-			t.Parallel()
-			pol, _ := policy.Profile(profile)
-			soak := sim.Soak{Seed: *seed, Policy: pol, PerDay: perDay, StatsDays: []int{days}}
-			if _, _, err := soak.Run(feature.All...); err != nil {
-				t.Fatal(err)
-			}
-		})
-	}
-}
 
 // The host sweeps all entities of a tenant when this number changes. accounts/idle_policy.txt shows what the sweep does.
 func TestRetention_NewIdleLimitCausesSweep(t *testing.T) {

@@ -39,6 +39,9 @@ func begin(tx *entity.Tx, req *pb.BeginPaymentRequest) (*pb.BeginPaymentResponse
 		return nil, err
 	}
 	info, err := acceptOrderInfo(invoice, req.OrderInfo)
+	if tx.Mutant("card-number-accepted") {
+		info, err = req.OrderInfo, nil
+	}
 	if err != nil {
 		return nil, err
 	}

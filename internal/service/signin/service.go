@@ -28,6 +28,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/invoke"
+	"kith/actors/mutant"
 	"kith/actors/pb"
 	"kith/actors/policy"
 	"kith/actors/tenancy"
@@ -69,6 +70,8 @@ type Deps struct {
 	Mailbox   *Mailbox // captures codes if no delivery is configured; nil except on a development server
 	Log       *slog.Logger
 	Metrics   prometheus.Registerer
+	// Mutant activates a deliberate bug in tests.
+	Mutant mutant.Switch
 }
 
 // A Tenant holds the settings of a tenant that uses the built-in sign-in.

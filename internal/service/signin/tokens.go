@@ -29,6 +29,9 @@ func (rq *request) tokens(refresh *pb.Ticket, issuedAt int64, cookie bool) (*pb.
 	tokens := &pb.Tokens{UserId: refresh.UserId, AccessToken: access, ExpiresIn: uint32(life / time.Second), RefreshToken: rq.tickets.seal(refresh)}
 	if cookie {
 		rq.SetCookie, tokens.RefreshToken = rq.cookie(refresh.UserId, tokens.RefreshToken, cookieTTL), ""
+		if rq.Mutant.Is("cookie-sent-everywhere") {
+			rq.SetCookie.Path = "/"
+		}
 	}
 	return tokens, err
 }

@@ -29,6 +29,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/invoke"
+	"kith/actors/mutant"
 	"kith/actors/pb"
 	"kith/actors/tenancy"
 	"kith/gateway/auth"
@@ -63,6 +64,8 @@ type Deps struct {
 	Reviewer func(entity.Tenant) *moderation.Reviewer
 	Steady   func() time.Time
 	Log      *slog.Logger
+	// Mutant activates a deliberate bug in tests.
+	Mutant mutant.Switch
 }
 
 // Service implements the Translations methods. It is safe for concurrent use.

@@ -1,0 +1,102 @@
+package claims_test
+
+import (
+	"cmp"
+	"flag"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"kith/internal/claims"
+)
+
+const (
+	pageFile = "../../docs/claims.md"
+	// countsHeading starts the generated part of the page.
+	countsHeading = "## Counts\n"
+)
+
+// sections has the heading and the introduction for each status.
+var sections = map[claims.Status]string{
+	claims.Missing:  "Missing\n\nDo not publish these promises without reading what is missing.",
+	claims.Operator: "Duties of the operator\n\nSoftware cannot keep these promises for you.",
+	claims.Config:   "Checked on your server\n\n`kith policy check` evaluates these claims.",
+	claims.Test: "Tested\n\nUnless a claim names a test, its test is the script with its name in `internal/claims/testdata`. The fault `drop`\n" +
+		"discards a method's changes, and `keep` prevents the deletion of a table's rows.",
+	claims.None: "No promise\n\nThese sentences require nothing of the server or its operator.",
+}
+
+func TestPage_MatchesClaims(t *testing.T) {
+	got, err := os.ReadFile(pageFile)
+	must(t, err)
+	introduction, _, _ := strings.Cut(string(got), countsHeading)
+	want := introduction + countsHeading + countsTable()
+	for _, status := range claims.Statuses {
+		want += "\n## " + sections[status] + "\n\n| Claim | Description | Sections |\n| --- | --- | --- |\n"
+		for _, c := range withStatus(claims.All(), status) {
+			want += claimRow(c)
+		}
+	}
+	if flag.Lookup("rewrite").Value.String() == "true" { // Package datadriven declares the flag.
+		must(t, os.WriteFile(pageFile, []byte(want), 0o644))
+	} else if string(got) != want {
+		t.Error("docs/claims.md is out of date: run go test ./internal/claims -run TestPage -rewrite")
+	}
+}
+
+func countsTable() string {
+	table := "\nEach cell has the number of claims, and then of sentences. A sentence with several claims counts once, in the highest of their rows.\n\n" +
+		"| Status | " + strings.Join(profiles, " | ") + " | All |\n| --- |" + strings.Repeat(" ---: |", len(profiles)+1) + "\n"
+	for _, status := range claims.Statuses {
+		table += fmt.Sprintf("| `%s` |", status)
+		total := 0
+		for _, profile := range profiles {
+			sentences := 0
+			for _, s := range sentenceStatuses(profile) {
+				if s == status {
+					sentences++
+				}
+			}
+			table += fmt.Sprintf(" %d (%d) |", len(withStatus(claims.Of(profile), status)), sentences)
+			total += sentences
+		}
+		table += fmt.Sprintf(" **%d** (%d) |\n", len(withStatus(claims.All(), status)), total)
+	}
+	return table
+}
+
+func claimRow(c claims.Claim) string {
+	text := strings.TrimSpace(c.Text + " " + c.Note)
+	if c.Status == claims.Test {
+		text += fmt.Sprintf(" %s detects `%s`.", cmp.Or(c.Test, "The script"), strings.Join(c.Faults, "`, `"))
+	}
+	var sources []string
+	for _, profile := range c.Profiles() {
+		var numbers []string
+		for source := range strings.FieldsSeq(c.Sources[profile]) {
+			number, _, _ := strings.Cut(source, ":")
+			numbers = append(numbers, number)
+		}
+		sources = append(sources, profile+" "+strings.Join(slices.Compact(numbers), ", "))
+	}
+	return fmt.Sprintf("| `%s` | %s | %s |\n", c.ID, text, strings.Join(sources, "; "))
+}
+
+func withStatus(all []claims.Claim, status claims.Status) []claims.Claim {
+	return slices.DeleteFunc(slices.Clone(all), func(c claims.Claim) bool { return c.Status != status })
+}
+
+// sentenceStatuses returns the weakest status of each sentence that a profile's claims cite.
+func sentenceStatuses(profile string) map[string]claims.Status {
+	all := map[string]claims.Status{}
+	for _, status := range claims.Statuses {
+		for _, c := range withStatus(claims.Of(profile), status) {
+			for source := range strings.FieldsSeq(c.Sources[profile]) {
+				all[source] = cmp.Or(all[source], status)
+			}
+		}
+	}
+	return all
+}

@@ -1,0 +1,127 @@
+package server
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"kith/actors/entity"
+	"kith/actors/trust"
+	"kith/internal/claims"
+	"kith/internal/doctor"
+	"kith/internal/legal"
+)
+
+// A PolicyReport is the response of POST /admin/policy/check.
+type PolicyReport struct {
+	Profile string        `json:"profile"`
+	Claims  []ClaimResult `json:"claims"` // empty if the profile follows no privacy policy
+}
+
+// A ClaimResult is a claim with the warnings and failures that the server found for it.
+type ClaimResult struct {
+	ID       string           `json:"id"`
+	Status   claims.Status    `json:"status"`
+	Text     string           `json:"text"`
+	Note     string           `json:"note,omitempty"`
+	Problems []doctor.Finding `json:"problems,omitempty"`
+}
+
+// checkPolicy handles POST /admin/policy/check.
+func (n *Node) checkPolicy(_ string, req doctor.Request) (PolicyReport, error) {
+	d, err := n.newDiagnosis(req)
+	if err != nil {
+		return PolicyReport{}, err
+	}
+	report := PolicyReport{Profile: d.tenant.Policy.Name}
+	for _, c := range claims.Of(report.Profile) {
+		report.Claims = append(report.Claims, ClaimResult{c.ID, c.Status, c.Text, c.Note, d.checkClaim(c)})
+	}
+	return report, nil
+}
+
+func (d diagnosis) checkClaim(c claims.Claim) (all findings) {
+	if c.Status == claims.Config {
+		var cancel context.CancelFunc
+		d.ctx, cancel = context.WithTimeout(d.HTTP.Context(), doctor.Timeout)
+		defer cancel()
+		all = slices.DeleteFunc(d.checkConfigClaim(c.ID), func(f doctor.Finding) bool { return f.Status == doctor.OK })
+	}
+	for _, setting := range c.Unmet(d.tenant.Policy) {
+		all = append(all, doctor.Failed.Findingf("The tenant's policy overrides a key that this depends on.").WithFix("Restore "+setting+"."))
+	}
+	for i := range all {
+		if all[i].Check = c.ID; all[i].Status == doctor.Skipped { // What kith doctor treats as optional is promised here.
+			all[i].Status = doctor.Failed
+		}
+	}
+	return all
+}
+
+func (d diagnosis) checkConfigClaim(id string) findings {
+	settings, atRest := settingsOf(d.tenant), d.atRest()
+	switch id {
+	case "tls":
+		return d.checkTLS()
+	case "email":
+		return d.checkMail()
+	case "phone-sign-in":
+		return failUnless(settings.SignIn.Phone.IsSet(), "No SMS provider is configured.", "Set sign_in.phone.")
+	case "encryption-at-rest":
+		return failUnless(atRest.Protection != legal.NotEncrypted && !atRest.PlaintextFiles, "Some data is not encrypted.", "See /docs/encryption-at-rest.")
+	case "split-key":
+		return failUnless(atRest.Protection == legal.KeySplit, protectionSummaries[atRest.Protection], "Require several key holders. See /docs/encryption-at-rest.")
+	case "backups":
+		current := d.backups.schedule != nil && !d.lastBackup().IsZero() && d.backupOverdue() <= backupGrace
+		return failUnless(current, "Backups are not scheduled, or are overdue.", "Run kith doctor backups.")
+	case "region-china":
+		return d.checkRegion("China")
+	case "region-netherlands":
+		return d.checkRegion("Netherlands")
+	case "transfers":
+		return d.checkRegion("")
+	case "deadlines":
+		return d.checkDeadlines()
+	case "contact":
+		return failUnless(settings.RunBy != "", "The tenant has no contact details.", "Set run_by.")
+	case "terms":
+		return failUnless(settings.Terms != "", "Users see only Kith's built-in privacy notice.", "Set terms. See /docs/people.")
+	case "review-rules":
+		reviewed := len(settings.Review.Rules) > 0 || settings.Review.Moderation.URL != "" || settings.Review.Webhook.URL != ""
+		return failUnless(reviewed || len(d.tenant.Policy.Assistants) == 0, "Questions and answers are not reviewed.", "Set review. See /docs/assistants.")
+	}
+	panic("server: no check for the claim " + id)
+}
+
+// checkRegion requires a region whose name contains country.
+func (d diagnosis) checkRegion(country string) findings {
+	region := d.Config.Region
+	return failUnless(region != "" && strings.Contains(region, country), fmt.Sprintf("The region is %q.", region), "See /docs/regions.")
+}
+
+func (d diagnosis) checkDeadlines() findings {
+	ref := entity.TenantRef(d.tenant.Number)
+	if !d.Host.Owns(ref) {
+		return findings{doctor.Warning.Findingf("Another replica set stores the tenant's cases.").WithFix("Run this command on a node of that set.")}
+	}
+	rows := d.DB.Snapshot()
+	defer rows.Close() //nolint:errcheck // A view that was only read has no error.
+	var overdue int32
+	out := d.registry.Browse(rows, ref, d.tenant.Policy, func(v *entity.View) {
+		for _, queue := range trust.QueueCounts.Scan(v, nil) {
+			overdue += queue.Overdue
+		}
+	})
+	if out.Err != nil {
+		return findings{doctor.Failed.Findingf("Cannot read the cases: %v.", out.Err).WithFix("Check the log.")}
+	}
+	return failUnless(overdue == 0, fmt.Sprintf("Overdue cases: %d.", overdue), "Have staff decide them in the web client.")
+}
+
+func failUnless(ok bool, problem, fix string) findings {
+	if ok {
+		return nil
+	}
+	return findings{{Status: doctor.Failed, Detail: problem, Fix: fix}}
+}
