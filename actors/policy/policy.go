@@ -28,7 +28,8 @@ import (
 const Unlimited time.Duration = -1
 
 // maxPolicyKeys limits the number of keys. Each one takes 8 bytes in every tenant's Policy.
-const maxPolicyKeys = 320
+// A configured tenant should fit into a 4 KiB allocation; see TestTenants_IdleCost.
+const maxPolicyKeys = 304
 
 // A Policy holds a tenant's settings. Declare each one next to the code that uses it, with NewInt,
 // NewDuration or NewBool. Any limit that tenants may want to change must be a policy key rather than a

@@ -87,7 +87,7 @@ func TestDeclarations_RejectTooManyKeys(t *testing.T) {
 	for range maxPolicyKeys + 1 {
 		declareIn(&keys, "a", "key", 1, Setting[int]{})
 	}
-	if err := keys.check(); err == nil || !strings.Contains(err.Error(), "there are 321 policy keys; the limit is 320") {
+	if err := keys.check(); err == nil || !strings.Contains(err.Error(), "there are 305 policy keys; the limit is 304") {
 		t.Error(err)
 	}
 }
