@@ -253,7 +253,7 @@ func (c *LoadGroupCmd) Run() error {
 type LoadIdleCmd struct {
 	loadFlags
 	processFlags
-	Connections int           `default:"13500" help:"Number of connections, one per user. Memory per connection is calculated from the growth after the first third."`
+	Connections int           `default:"15000" help:"Number of connections, one per user. Memory per connection is calculated from the growth after the first third."`
 	Warmup      time.Duration `default:"8s" help:"Time to wait before each memory reading. If it is too short, the reading includes garbage from connection setup."`
 }
 
