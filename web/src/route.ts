@@ -78,3 +78,9 @@ export const toStaff = (page: number | string = '', tribe?: number) =>
 export const navigate = (to: string) => {
   location.hash = to;
 };
+
+/** closeChat returns to the chat list, unless the user has already left the chat. */
+export function closeChat(conversation: number) {
+  const current = read(); // `route` lags behind until the hashchange event.
+  if (current.at === 'chat' && current.conversation === conversation) navigate('#/');
+}

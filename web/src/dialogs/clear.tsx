@@ -4,7 +4,7 @@ import { signal } from '@preact/signals';
 import { t } from '../i18n/all.ts';
 import { saveDraft, setDraft } from '../messages/drafts.ts';
 import { clearable } from '../messages/limits.ts';
-import { navigate, route } from '../route.ts';
+import { closeChat } from '../route.ts';
 import { isAssistant, type Dialog } from '../store/dialog.ts';
 import { discard, enqueue, pending } from '../store/outbox.ts';
 import { dialog, person } from '../store/state.ts';
@@ -48,5 +48,5 @@ function clear(conversation_id: number, delete_chat: boolean, both: boolean) {
   if (!delete_chat) return;
   setDraft(conversation_id, { text: '', entities: [], reply_seq: undefined });
   saveDraft(conversation_id);
-  if (route.value.at === 'chat' && route.value.conversation === conversation_id) navigate('#/');
+  closeChat(conversation_id);
 }

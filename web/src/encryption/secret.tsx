@@ -2,7 +2,7 @@
 
 import { titleOf } from '../dialogs/list.tsx';
 import { formatDuration, t } from '../i18n/all.ts';
-import { navigate, route, toChat, toSettings } from '../route.ts';
+import { closeChat, navigate, toChat, toSettings } from '../route.ts';
 import type { Dialog } from '../store/dialog.ts';
 import { enqueue, lastError } from '../store/outbox.ts';
 import { openMenu, type MenuPosition } from '../ui/menu.tsx';
@@ -60,6 +60,6 @@ export const confirmEnd = (d: Dialog) =>
   confirm(t.endSecretChat, strings.endSays(titleOf(d)), t.delete, () => endSecretChat(d.conversation_id!));
 
 export function endSecretChat(chat: number) {
-  if (route.value.at === 'chat' && route.value.conversation === chat) navigate('#/');
+  closeChat(chat);
   engine.closeSecretChat(chat).catch(showError);
 }

@@ -11,7 +11,7 @@ import { Icon } from '../ui/icons.tsx';
 import { fullPreviewText } from '../messages/preview.ts';
 import { openPerson } from '../profiles/open.tsx';
 import { PublicChat } from '../public/chat.tsx';
-import { navigate, route, toChat, toTribe } from '../route.ts';
+import { closeChat, navigate, route, toChat, toTribe } from '../route.ts';
 import type { Dialog } from '../store/dialog.ts';
 import { discard, enqueue, type OutboxItem } from '../store/outbox.ts';
 import { pendingMessages } from '../store/pending-messages.ts';
@@ -77,7 +77,7 @@ export function JoinScreen({ conversation: conversation_id, link }: { conversati
   const join = () => void enqueue('Groups.Join', { conversation_id, link }).then(scheduleSync, ask);
   const was = departures.value.get(conversation_id);
   useEffect(() => {
-    if (was?.unsaid) navigate('#/');
+    if (was?.unsaid) closeChat(conversation_id);
   }, [was]); // Declined or blocked requests and pages need no explanation.
   useEffect(() => {
     // Redirect tribes to their own screen. Invite links stay here, because a hidden tribe is visible only

@@ -1,0 +1,1 @@
+export{t as ShortcutSheet}from"./kDIc_V3D.js";

@@ -1,0 +1,1 @@
+export{n as sendCommand}from"./kAmj-5i0.js";

@@ -1,1 +1,0 @@
-import{Fr as e,Lr as t,Wa as n,Zt as r}from"./first-BThIUh4X.js";var i=({hasEarlier:i,...a})=>t(`li`,{children:t(`button`,{class:`wide`,onClick:()=>r(a,{hasEarlier:i}),children:[t(e,{name:`flag`}),n.report]})});export{i as t};

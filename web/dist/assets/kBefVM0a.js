@@ -1,1 +1,0 @@
-export{t as ReminderBanner,n as Reminders}from"./kCpdXCCC.js";

@@ -1,1 +1,0 @@
-export{t as ShortcutSheet}from"./kDMGb-yr.js";

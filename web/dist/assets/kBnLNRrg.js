@@ -1,1 +1,0 @@
-export{o as withReauthentication}from"./kBetY2UX.js";

@@ -1,1 +1,0 @@
-import{Vr as e,Wo as t,Xi as n,Zi as r,ra as i}from"./first-BThIUh4X.js";import{t as a}from"./kCvPKEVQ.js";import{n as o}from"./kmex7F9M.js";function s({path:[s,c=``,l]}){let u=i.value&&e.value!==`starting`;return t(()=>{u&&(location.replace(s===`link`?r(`encryption`):n(c)),s===`link`?a(c):o(c,l))},[u,s,c,l]),null}export{s as EncryptionLink};

@@ -1,0 +1,1 @@
+export{t as NewPoll}from"./kBrMBZt4.js";

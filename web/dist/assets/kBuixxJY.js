@@ -1,0 +1,1 @@
+export{n as cropAvatar}from"./kS8itsg0.js";

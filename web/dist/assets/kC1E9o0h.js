@@ -1,0 +1,1 @@
+export{t as MemberTabs}from"./kC_8kHjv.js";

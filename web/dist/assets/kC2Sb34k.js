@@ -1,0 +1,1 @@
+export{t as subscribe}from"./kCtd2J7o.js";

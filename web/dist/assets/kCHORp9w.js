@@ -1,1 +1,0 @@
-import{Fi as e,To as t,bi as n,mo as r,uo as i}from"./first-BThIUh4X.js";function a(r,i,a){e(`Messages.Send`,{conversation_id:r,content:i,reply:a?{seq:a}:void 0},{afterSeq:t(n(r).value)??0})}var o=(e,t,n=``)=>e.peer||!r(n)||t.includes(`@`)?t:`${t}@${i(n)}`,s=(e,t,n)=>a(e.conversation_id,{text:{text:o(e,t,n)}});export{s as n,a as r,o as t};

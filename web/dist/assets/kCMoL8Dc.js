@@ -1,0 +1,1 @@
+export{r as askConsent}from"./kCX2hkfZ.js";

@@ -1,1 +1,0 @@
-export{n as sendCommand}from"./kCHORp9w.js";

@@ -1,1 +1,0 @@
-import{Mo as e,Wo as t,ra as n,ta as r}from"./first-BThIUh4X.js";function i(i){let a=e({});return t(()=>{n.value&&r(`Bots.Get`,{bot_id:i}).then(({bot:e})=>{a.value={settings:e?.settings}},e=>{a.value={error:e.message}})},[i,n.value]),a.value}export{i as t};

@@ -1,1 +1,0 @@
-export{t as strings}from"./kBw9lnkH.js";

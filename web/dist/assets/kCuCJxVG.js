@@ -1,1 +1,0 @@
-export{r as fetchFile}from"./kC3rKwJW.js";

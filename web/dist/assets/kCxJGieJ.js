@@ -1,1 +1,0 @@
-import{Ii as e,ba as t,jr as n}from"./first-BThIUh4X.js";import{t as r}from"./kD7onlwS.js";var i=e=>n(r.switchAsk,r.switchSays(e.user),r.switchAccount,()=>{t(e).then(e=>e?location.reload():a())});function a(){e.value=r.ended.invalid.title}export{i as askToSwitch,a as refuseLink};

@@ -1,1 +1,0 @@
-import{t as e}from"./kzOPyE83.js";import{t}from"./kCx_xbjw.js";import{Gi as n,Lr as r}from"./first-BThIUh4X.js";var i=({dialog:i})=>r(e,{dialog:i,group:t(i.conversation_id),first:n.value.at===`tribes`?n.value.path[2]:void 0});export{i as TribeMembers};

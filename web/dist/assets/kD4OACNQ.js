@@ -1,0 +1,1 @@
+export{o as position}from"./kDYb3092.js";

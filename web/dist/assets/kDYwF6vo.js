@@ -1,0 +1,1 @@
+export{t as strings}from"./kB31_DqQ.js";

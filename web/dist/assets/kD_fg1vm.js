@@ -1,1 +1,0 @@
-import{No as e,Tn as t}from"./first-BThIUh4X.js";var n=e(()=>!t.value.length||t.value.includes(`listed_page`));export{n as t};

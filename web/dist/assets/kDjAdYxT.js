@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kD92HwHE.js","assets/first-BThIUh4X.js","assets/kXKyaHtl.js","assets/first-CX9gUypX.css","assets/kDq-Fllc.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kCE0pl6T.js";import{Ga as n}from"./first-BThIUh4X.js";var r=await t(t=>e(Object.assign({"./i18n/en.ts":()=>n(()=>import(`./kD92HwHE.js`),__vite__mapDeps([0,1,2,3])),"./i18n/ru.ts":()=>n(()=>import(`./kDq-Fllc.js`),__vite__mapDeps([4,1,2,3])),"./i18n/zh.ts":()=>n(()=>import(`./kByNA_BQ.js`),[])}),`./i18n/${t}.ts`,3));export{r as t};

@@ -1,0 +1,1 @@
+export{t as Person}from"./kDIx51l9.js";

@@ -1,1 +1,0 @@
-export{t as AddressBook}from"./kDxx_lM7.js";

@@ -1,1 +1,0 @@
-import{Ga as e}from"./first-BThIUh4X.js";import{n as t,t as n}from"./kCE0pl6T.js";var r=await n(n=>t(Object.assign({"./i18n/en.ts":()=>e(()=>import(`./kBvid1Su.js`),[]),"./i18n/ru.ts":()=>e(()=>import(`./kBLNjFwY.js`),[]),"./i18n/zh.ts":()=>e(()=>import(`./kD_Y7RGH.js`),[])}),`./i18n/${n}.ts`,3));export{r as t};

@@ -1,1 +1,0 @@
-export{t as NewPoll}from"./kBGXsFk0.js";

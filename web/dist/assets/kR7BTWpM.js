@@ -1,0 +1,1 @@
+export{t as JoinScreen,n as asDialog}from"./kDXu6GgD.js";

@@ -1,1 +1,0 @@
-export{t as chooseAndCall}from"./kBCbhnpg.js";

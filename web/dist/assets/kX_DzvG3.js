@@ -1,1 +1,0 @@
-export{t as InlineKeyboard,n as Keyboard}from"./kVflL5A0.js";

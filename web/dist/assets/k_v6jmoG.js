@@ -1,1 +1,0 @@
-import{Ga as e}from"./first-BThIUh4X.js";import{n as t,t as n}from"./kCE0pl6T.js";var r=await n(n=>t(Object.assign({"./i18n/en.ts":()=>e(()=>import(`./kBbcg8Aw.js`),[]),"./i18n/ru.ts":()=>e(()=>import(`./kDlkxIDp.js`),[]),"./i18n/zh.ts":()=>e(()=>import(`./kC_tW4hl.js`),[])}),`./i18n/${n}.ts`,3));export{r as t};

@@ -1,0 +1,1 @@
+export{t as EvidenceContent}from"./kD7TWUO9.js";

@@ -1,0 +1,1 @@
+export{n as openSendMenu,i as showScheduled}from"./kCdIzf5E.js";

@@ -1,0 +1,1 @@
+export{Lt as canRefreshToken,Ht as refreshToken}from"./first-gYx8IfLZ.js";

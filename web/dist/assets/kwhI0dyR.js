@@ -1,0 +1,1 @@
+export{t as ReminderBanner,n as Reminders}from"./kD8kf6EJ.js";

@@ -1,1 +1,0 @@
-export{t as answerCall,r as declineCall,o as hangUpBeforeSignOut}from"./kDoI7YRb.js";import"./kBGi_GuL.js";

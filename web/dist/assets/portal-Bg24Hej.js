@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/portal-BuPG6Wx.js","assets/first-BThIUh4X.js","assets/kXKyaHtl.js","assets/first-CX9gUypX.css","assets/kD7onlwS.js","assets/kBWOjCZ-.js","assets/kCE0pl6T.js","assets/kDZm5RVF.js","assets/kh0kwt0K.js","assets/portal-DsDOgZ2H.css"])))=>i.map(i=>d[i]);
-import{Ga as e}from"./first-BThIUh4X.js";var t=()=>e(()=>import(`./portal-BuPG6Wx.js`).then(e=>e.startPortal()),__vite__mapDeps([0,1,2,3,4,5,6,7,8,9]));export{t as startPortal};
