@@ -88,6 +88,7 @@ var imports = map[string]string{
 	"internal/datadir/datadirtest": "storage/cryptfs storage/keyring",
 
 	"gateway/httpapi/httpapitest": "actors/entity actors/feature actors/pb actors/policy gateway/auth gateway/httpapi gateway/ratelimit",
+	"gateway/turnclient":          "actors/pb",
 
 	"internal/claims":              "actors/policy",
 	"internal/cli":                 anything,
@@ -95,7 +96,7 @@ var imports = map[string]string{
 	"internal/datadir":             anything,
 	"internal/backup":              "storage storage/keyfile storage/keyring storage/objects internal/datadir",
 	"internal/demo":                anything,
-	"internal/doctor":              "actors/pb gateway/httpapi gateway/ratelimit",
+	"internal/doctor":              "actors/pb gateway/certs gateway/httpapi gateway/ratelimit gateway/turnclient",
 	"internal/e2ee":                "actors/entity actors/pb gateway/client gateway/wire actors/mutant",
 	"internal/export":              "actors/conversation actors/user actors/entity actors/pb gateway/wire internal/legal",
 	"internal/legal":               "actors/entity actors/pb actors/policy",

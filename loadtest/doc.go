@@ -17,7 +17,6 @@
 //	coordinator                the protocol between leader and workers
 //	echo                       a minimal server, as a lower bound of the cost
 //	features                   loads for files, push notifications, assistants, bots and calls
-//	turnclient                 a TURN client, for calls
 //	inprocess                  loads without sockets
 //	scenarios, slo, exit       scenario files, objectives and exit codes
 //	result, htmlreport, plot   output formats

@@ -1,7 +1,7 @@
 package certs
 
 import (
-	"crypto/tls"
+	"crypto/x509"
 	"fmt"
 	"strings"
 	"time"
@@ -20,7 +20,7 @@ func (s *Source) Warning() error {
 	set := s.current.Load()
 	for _, name := range set.names() {
 		cert := set.named(name)
-		if cert != nil && s.deps.Now().Before(warnAt(cert)) {
+		if cert != nil && s.deps.Now().Before(WarnAt(cert.Leaf)) {
 			continue
 		}
 		why := s.renewalStatus(set, name)
@@ -46,11 +46,11 @@ func (s *Source) renewalStatus(set *certSet, name string) string {
 	return "renew the certificate and update the tls.cert and tls.key files"
 }
 
-// warnAt returns the time to start warning about cert's expiry: when two weeks or a sixth of its lifetime
+// WarnAt returns the time to start warning about cert's expiry: when two weeks or a sixth of its lifetime
 // remain, whichever is later. Renewal is overdue by then.
-func warnAt(cert *tls.Certificate) time.Time {
+func WarnAt(cert *x509.Certificate) time.Time {
 	const most = 14 * 24 * time.Hour
-	return cert.Leaf.NotAfter.Add(-min(most, cert.Leaf.NotAfter.Sub(cert.Leaf.NotBefore)/6))
+	return cert.NotAfter.Add(-min(most, cert.NotAfter.Sub(cert.NotBefore)/6))
 }
 
 // expiry returns a gauge of the earliest certificate expiry time.

@@ -16,6 +16,7 @@ import (
 
 	"github.com/gorilla/websocket"
 
+	"kith/gateway/certs"
 	"kith/gateway/httpapi"
 	"kith/gateway/ratelimit"
 )
@@ -27,8 +28,6 @@ const (
 	uploadProbeBytes = 2 << 20
 	// verdictHeader carries the response of ProbeRoute.
 	verdictHeader = "Kith-Client-Address"
-	// expiryWarningDivisor warns in the last sixth of a certificate's lifetime. Renewal is due at a third.
-	expiryWarningDivisor = 6
 )
 
 // Values of verdictHeader.
@@ -58,7 +57,7 @@ func (s Site) CheckTLS(ctx context.Context) Finding {
 	defer conn.Close()
 	cert := conn.(*tls.Conn).ConnectionState().PeerCertificates[0]
 	expiry := cert.NotAfter.Format(time.DateOnly)
-	if time.Until(cert.NotAfter) < cert.NotAfter.Sub(cert.NotBefore)/expiryWarningDivisor {
+	if time.Now().After(certs.WarnAt(cert)) {
 		return Warning.Findingf("The certificate expires on %s.", expiry).WithFix("Renew it, and check why it was not renewed automatically.")
 	}
 	return OK.Findingf("The certificate of %s is valid until %s.", s.URL.Hostname(), expiry)

@@ -13,8 +13,8 @@ import (
 
 	"kith/actors/pb"
 	"kith/gateway/client"
+	"kith/gateway/turnclient"
 	"kith/loadtest"
-	"kith/loadtest/turnclient"
 )
 
 const (

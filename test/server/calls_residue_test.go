@@ -10,9 +10,9 @@ import (
 	"kith/actors/cluster"
 	"kith/actors/pb"
 	"kith/gateway/client"
+	"kith/gateway/turnclient"
 	"kith/internal/datadir"
 	"kith/internal/server/servertest"
-	"kith/loadtest/turnclient"
 )
 
 const (
