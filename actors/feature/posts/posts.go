@@ -96,13 +96,17 @@ func fill(v *entity.View, reader *conversation.Reader, resp *pb.ListPostsRespons
 		}
 		page = append(page, post)
 	}
-	entity.Prefetch(v, slices.Values(page), limit, func(post *entity.Event) { show(v, reader, post) })
+	prefetched := map[uint64]*pb.PostItem{} // Saves reading each post's rows twice (BenchmarkSetsPages).
+	entity.Prefetch(v, slices.Values(page), limit, func(post *entity.Event) { prefetched[post.Seq] = show(v, reader, post) })
 	for _, post := range page {
 		if bytes > entity.MaxPageBytes/2 {
 			resp.Cursor = entity.Cursor(post.Seq + 1)
 			return
 		}
-		item := show(v, reader, post)
+		item := prefetched[post.Seq]
+		if item == nil {
+			item = show(v, reader, post)
+		}
 		resp.Posts, bytes = append(resp.Posts, item), bytes+entity.EncodedSize(item)
 	}
 }
