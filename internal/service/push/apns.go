@@ -26,6 +26,9 @@ func newAPNs(net *httpClient, c APNs) (*apns, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := checkKeySize(text); err != nil {
+		return nil, err
+	}
 	key, err := token.AuthKeyFromBytes(text)
 	if err != nil || key.Curve != elliptic.P256() {
 		return nil, errors.New("not a P-256 key in PEM format; use the .p8 file from Apple")

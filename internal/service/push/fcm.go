@@ -33,6 +33,7 @@ type fcm struct {
 	net     *httpClient
 	url     string
 	account serviceAccount
+	private bool // token_uri may be a private address, because only the operator can install a key file
 
 	token      atomic.Pointer[oauth2.Token]
 	refreshing semaphore // One attempt fetches the access token while the others wait.
@@ -51,13 +52,16 @@ func newFCM(net *httpClient, c FCM) (*fcm, error) {
 	if err != nil {
 		return nil, err
 	}
-	f := &fcm{net: net, url: fcmURL, refreshing: make(semaphore, 1)}
+	f := &fcm{net: net, url: fcmURL, private: c.Key == "", refreshing: make(semaphore, 1)}
 	a := &f.account
 	if json.Unmarshal(text, a) != nil || a.Project == "" || a.Email == "" {
 		return nil, errors.New("not a service account JSON key")
 	}
 	if u, err := url.Parse(a.TokenURL); err != nil || u.Scheme != "https" {
 		return nil, errors.New("token_uri must start with https://")
+	}
+	if err := checkKeySize([]byte(a.Key)); err != nil {
+		return nil, err
 	}
 	if _, err := jwt.ParseRSAPrivateKeyFromPEM([]byte(a.Key)); err != nil {
 		return nil, errors.New("private_key is not an RSA key in PEM format")
@@ -112,7 +116,7 @@ func (f *fcm) accessToken(ctx context.Context) (token *oauth2.Token, failure sen
 	}
 	a := f.account
 	config := oauth2jwt.Config{Email: a.Email, PrivateKey: []byte(a.Key), PrivateKeyID: a.KeyID, TokenURL: a.TokenURL, Scopes: []string{fcmScope}}
-	result := f.net.do(ctx, true, func(c *http.Client) (err error) {
+	result := f.net.do(ctx, f.private, func(c *http.Client) (err error) {
 		token, err = config.TokenSource(context.WithValue(ctx, oauth2.HTTPClient, c)).Token()
 		return err
 	})
