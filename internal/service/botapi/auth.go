@@ -45,6 +45,11 @@ func (b *bot) user() *User {
 	return &User{ID: int64(b.caller.Number), IsBot: true, FirstName: cmp.Or(b.Info.GetSettings().GetName(), b.Info.Username), Username: b.Info.Username}
 }
 
+// owner returns the user whose budgets the bot shares. A bot of the operator has its own.
+func (b *bot) owner() entity.Ref {
+	return entity.User(b.caller.Tenant, cmp.Or(b.OwnerId, b.Info.BotId))
+}
+
 // A tokenKey is a parsed token, without its secret.
 type tokenKey struct {
 	bot  entity.Ref

@@ -34,9 +34,10 @@ const (
 
 // A form contains the parameters of a request, before their types are known.
 type form struct {
-	values  map[string]any     // a string, an *upload, or a result of parseJSON
+	values  map[string]any     // a string, an *upload, or a result of jsonParser.parse
 	uploads map[string]*upload // by part name
 	items   int                // array items decoded so far
+	json    jsonParser
 
 	newSpool func() (*spool, error)
 	spool    *spool // nil until the first file arrives
@@ -49,11 +50,15 @@ type upload struct {
 }
 
 func (r *request) newForm() *form {
-	return &form{values: map[string]any{}, uploads: map[string]*upload{}, newSpool: r.newSpool}
+	return &form{
+		values: map[string]any{}, uploads: map[string]*upload{}, newSpool: r.newSpool,
+		json: jsonParser{budget: &r.parsed, owner: r.bot.owner()},
+	}
 }
 
-// close deletes the uploads.
+// close deletes the uploads, and releases the form's reservations.
 func (f *form) close() {
+	f.json.close()
 	if f.spool != nil {
 		f.spool.close()
 	}
@@ -97,11 +102,11 @@ func (f *form) read(contentType string, body io.Reader) error {
 	case mediaType == "application/x-www-form-urlencoded":
 		f.addQuery(text)
 	case mediaType == "application/json" && len(bytes.TrimSpace(text)) > 0:
-		value, err := parseJSON(text)
+		value, err := f.json.parse(text)
 		object, ok := value.(map[string]any)
 		list, isList := value.([]any) // PHP encodes an empty object as [].
 		if err != nil || !ok && value != nil && (!isList || len(list) > 0) {
-			return badRequest("can't parse the request body as a JSON object")
+			return cmp.Or[error](f.json.exceeded, badRequest("can't parse the request body as a JSON object"))
 		}
 		maps.Copy(f.values, object)
 	}

@@ -11,8 +11,8 @@ import (
 	"kith/storage/objects"
 )
 
-func newTestForm(t *testing.T, budget *spoolBudget, owner uint64) *form {
-	f := (&request{}).newForm()
+func newTestForm(t *testing.T, budget *blockBudget, owner uint64) *form {
+	f := &form{values: map[string]any{}, uploads: map[string]*upload{}, json: jsonParser{budget: budget, owner: entity.Ref{ID: owner}}}
 	f.newSpool = func() (*spool, error) {
 		file, err := objects.OpenDraft(filepath.Join(t.TempDir(), "spool"), objects.NewKey(), 0)
 		return &spool{file: file, budget: budget, owner: entity.Ref{ID: owner}}, err
@@ -34,7 +34,7 @@ func TestForm_ReadsFilesWithAnyName(t *testing.T) {
 				Media inputFile `json:"media"`
 			} `json:"media"`
 		}
-		f := newTestForm(t, &spoolBudget{}, 1)
+		f := newTestForm(t, &blockBudget{}, 1)
 		defer f.close()
 		if err := errors.Join(f.readBytes("multipart/form-data; boundary=B", []byte(body)), f.decode(&p)); err != nil {
 			t.Fatalf("%s: %v", header, err)
@@ -47,16 +47,50 @@ func TestForm_ReadsFilesWithAnyName(t *testing.T) {
 	}
 }
 
+func TestForm_LimitsJSON(t *testing.T) {
+	var budget blockBudget
+	read := func(owner uint64, contentType, body string) (*form, error) {
+		f := newTestForm(t, &budget, owner)
+		return f, errors.Join(f.readBytes(contentType, []byte(body)), f.decode(&struct {
+			A struct{} `json:"a"`
+		}{}))
+	}
+	many := `{"x":[` + strings.Repeat(`{},`, maxJSONTokens) + `0]}`
+	for contentType, body := range map[string]string{"application/json": many, "application/x-www-form-urlencoded": "a=" + many} {
+		if _, err := read(1, contentType, body); !errors.Is(err, errTooLarge) {
+			t.Errorf("%s with too many values: got %v, want errTooLarge", contentType, err)
+		}
+	}
+	large := `{"x":"` + strings.Repeat("x", maxJSONBlocks*jsonBlockBytes) + `"}`
+	for i := range maxOwnerBlocks/maxJSONBlocks + 1 {
+		if _, err := read(2, "application/json", large); (err == nil) != (i < maxOwnerBlocks/maxJSONBlocks) {
+			t.Errorf("concurrent request %d: got %v", i, err)
+		}
+	}
+	for range maxOwnerBlocks {
+		f, err := read(3, "application/json", large)
+		if f.close(); err != nil {
+			t.Fatalf("another owner's sequential request: %v", err)
+		}
+	}
+}
+
+func TestNormalizeURL_DropsLongURL(t *testing.T) {
+	if got := normalizeURL("example.org/" + strings.Repeat("x", maxLinkBytes)); got != "" {
+		t.Errorf("got a URL of %d bytes, want none", len(got))
+	}
+}
+
 func TestSpool_LimitsEachOwner(t *testing.T) {
-	var budget spoolBudget
+	var budget blockBudget
 	var open []*form
 	upload := func(owner uint64) error {
 		f := newTestForm(t, &budget, owner)
 		open = append(open, f)
 		return f.read("multipart/form-data; boundary=B", strings.NewReader("--B\r\nContent-Disposition: form-data; name=a; filename=a\r\n\r\na\r\n--B--"))
 	}
-	for i := range maxOwnerSpoolBlocks + 1 {
-		if err := upload(1); (err != nil) != (i == maxOwnerSpoolBlocks) {
+	for i := range maxOwnerBlocks + 1 {
+		if err := upload(1); (err != nil) != (i == maxOwnerBlocks) {
 			t.Fatalf("upload %d: error = %v", i, err)
 		}
 	}

@@ -60,9 +60,9 @@ func answerInlineQuery(r *request, p *answerInlineQueryParams) (bool, error) {
 			return false, err
 		}
 		req.Messages, page.Results = append(req.Messages, token.Message), append(page.Results, r.listedResult(q.user, &p.Results[i], token))
-	}
-	if page.SizeVT() > maxAnswerBytes {
-		return false, badRequest("the results must not exceed %d KiB in total", maxAnswerBytes>>10)
+		if page.SizeVT() > maxAnswerBytes {
+			return false, badRequest("the results must not exceed %d KiB in total", maxAnswerBytes>>10)
+		}
 	}
 	_, err := call[*pb.AnswerInlineQueryResponse](r, req)
 	return true, err

@@ -1,10 +1,8 @@
 package botapi
 
 import (
-	"bytes"
+	"cmp"
 	"encoding/json"
-	"errors"
-	"io"
 	"math"
 	"reflect"
 	"strconv"
@@ -25,7 +23,8 @@ type inputFile struct {
 // A field can be a string, bool, signed integer, float, inputFile or any, or a struct, slice or pointer of
 // those. Embedded structs are flattened.
 func (f *form) decode(params any) error {
-	return f.decodeStruct(reflect.ValueOf(params).Elem(), f.values)
+	err := f.decodeStruct(reflect.ValueOf(params).Elem(), f.values)
+	return cmp.Or(f.json.exceeded, err)
 }
 
 func (f *form) decodeStruct(to reflect.Value, values map[string]any) error {
@@ -66,7 +65,7 @@ func (f *form) decodeValue(to reflect.Value, name string, value any) error {
 		to.Set(reflect.New(to.Type().Elem()))
 		return f.decodeValue(to.Elem(), name, value)
 	case reflect.Struct:
-		object, ok := unquote(value).(map[string]any)
+		object, ok := f.json.unquote(value).(map[string]any)
 		if !ok {
 			return badRequest("can't parse %s JSON object", name)
 		}
@@ -89,7 +88,7 @@ func isAbsent(t reflect.Type, value any) bool {
 const maxArrayItems = 10_000
 
 func (f *form) decodeSlice(to reflect.Value, name string, value any) error {
-	items, ok := unquote(value).([]any)
+	items, ok := f.json.unquote(value).([]any)
 	if !ok {
 		return badRequest("can't parse %s JSON array", name)
 	}
@@ -160,24 +159,4 @@ func decodeScalar(to reflect.Value, name string, value any) error {
 		to.SetFloat(number)
 	}
 	return nil
-}
-
-// unquote parses a string as JSON, and returns nil if that fails. It returns other values unchanged.
-func unquote(value any) any {
-	if text, ok := value.(string); ok {
-		value, _ = parseJSON([]byte(text)) // The caller reports the wrong type.
-	}
-	return value
-}
-
-func parseJSON(text []byte) (value any, err error) {
-	decoder := json.NewDecoder(bytes.NewReader(text))
-	decoder.UseNumber()
-	if err := decoder.Decode(&value); err != nil {
-		return nil, err
-	}
-	if _, err := decoder.Token(); err != io.EOF {
-		return nil, errors.New("unexpected data after the JSON value")
-	}
-	return value, nil
 }

@@ -53,7 +53,8 @@ type Service struct {
 	metrics *metrics
 	limits  limits
 	tokens  *ratelimit.Cache[tokenKey, tokenState]
-	spooled spoolBudget
+	spooled blockBudget
+	parsed  blockBudget
 	probes  chan struct{} // a semaphore of size maxProbes
 
 	inline   *inlineQueries

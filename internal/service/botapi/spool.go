@@ -1,7 +1,6 @@
 package botapi
 
 import (
-	"cmp"
 	"io"
 	"net/http"
 	"sync"
@@ -13,9 +12,9 @@ import (
 
 // Spools reserve disk space in blocks. Each takes at least one, so the limits also bound the open files.
 const (
-	spoolBlockBytes     = 4 << 20
-	maxSpoolBlocks      = 256 // for the node
-	maxOwnerSpoolBlocks = 48  // for all bots of one user, or for one bot of the operator
+	spoolBlockBytes = 4 << 20
+	maxNodeBlocks   = 256 // for the node
+	maxOwnerBlocks  = 48  // for all bots of one user, or for one bot of the operator
 )
 
 var errCannotSpool = newError(http.StatusInsufficientStorage, "the server cannot store files now")
@@ -25,13 +24,13 @@ var errCannotSpool = newError(http.StatusInsufficientStorage, "the server cannot
 type spool struct {
 	file   *objects.Draft
 	size   int64
-	budget *spoolBudget
+	budget *blockBudget
 	owner  entity.Ref
 	blocks int64 // reserved in budget
 }
 
 func (r *request) newSpool() (*spool, error) {
-	s := &spool{budget: &r.spooled, owner: entity.User(r.bot.caller.Tenant, cmp.Or(r.bot.OwnerId, r.bot.Info.BotId))}
+	s := &spool{budget: &r.spooled, owner: r.bot.owner()}
 	err := s.reserve(1)
 	if err != nil {
 		return nil, err
@@ -81,17 +80,17 @@ func (s *spool) close() {
 	s.budget.release(s.owner, s.blocks)
 }
 
-// A spoolBudget counts the blocks that spools have reserved.
-type spoolBudget struct {
+// A blockBudget counts the blocks of disk space or memory that requests have reserved.
+type blockBudget struct {
 	mu      sync.Mutex // guards the fields below
 	total   int64
 	byOwner map[entity.Ref]int64
 }
 
-func (b *spoolBudget) take(owner entity.Ref) bool {
+func (b *blockBudget) take(owner entity.Ref) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.total == maxSpoolBlocks || b.byOwner[owner] == maxOwnerSpoolBlocks {
+	if b.total == maxNodeBlocks || b.byOwner[owner] == maxOwnerBlocks {
 		return false
 	}
 	if b.byOwner == nil {
@@ -102,7 +101,7 @@ func (b *spoolBudget) take(owner entity.Ref) bool {
 	return true
 }
 
-func (b *spoolBudget) release(owner entity.Ref, blocks int64) {
+func (b *blockBudget) release(owner entity.Ref, blocks int64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.total -= blocks

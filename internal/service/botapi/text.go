@@ -16,6 +16,8 @@ import (
 const (
 	// maxSourceBytes limits a text including its markup, as in Telegram.
 	maxSourceBytes = 32 << 10
+	// maxLinkBytes limits a link's URL. Nested links can each take the whole text as their URL.
+	maxLinkBytes = 4 << 10
 	// maxUsernameMentions limits how many @usernames in a text notify their users. Each needs a lookup.
 	maxUsernameMentions = 5
 	// userLink, followed by a user's ID, is the URL of a link that mentions the user.
@@ -148,7 +150,9 @@ func linkedUser(e parsemode.Entity) uint64 {
 // normalizeURL adds "http://" to a URL that starts with its host. It returns "" for a URL that clients do
 // not open.
 func normalizeURL(link string) string {
-	link = strings.TrimSpace(link)
+	if link = strings.TrimSpace(link); len(link) > maxLinkBytes {
+		return ""
+	}
 	if conversation.ValidateURL("url", link) == nil {
 		return link
 	}

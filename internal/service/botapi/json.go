@@ -1,0 +1,79 @@
+package botapi
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"io"
+	"time"
+
+	"kith/actors/entity"
+)
+
+// Decoded JSON can take 70 times the memory of its text. These limits keep a request to about 10 MB.
+const (
+	// maxJSONTokens fits 50 inline results with large keyboards.
+	maxJSONTokens = 40_000
+	// A request reserves one block for each jsonBlockBytes of JSON, up to maxJSONBlocks. Most need none.
+	jsonBlockBytes, maxJSONBlocks = 8 << 10, 12
+)
+
+// A jsonParser parses all JSON of one request, within the limits above.
+type jsonParser struct {
+	budget        *blockBudget
+	owner         entity.Ref
+	bytes, blocks int64
+	tokens        int
+	exceeded      error // set if parse failed because of a limit
+}
+
+// unquote parses a string as JSON, and returns nil if that fails. It returns other values unchanged.
+func (p *jsonParser) unquote(value any) any {
+	if text, ok := value.(string); ok {
+		value, _ = p.parse([]byte(text)) // The caller reports the wrong type.
+	}
+	return value
+}
+
+func (p *jsonParser) parse(text []byte) (value any, err error) {
+	if p.exceeded = p.reserve(text); p.exceeded != nil {
+		return nil, p.exceeded
+	}
+	decoder := newJSONDecoder(text)
+	if err := decoder.Decode(&value); err != nil {
+		return nil, err
+	}
+	if _, err := decoder.Token(); err != io.EOF {
+		return nil, errors.New("unexpected data after the JSON value")
+	}
+	return value, nil
+}
+
+func (p *jsonParser) reserve(text []byte) error {
+	for p.bytes += int64(len(text)); p.blocks < min(p.bytes/jsonBlockBytes, maxJSONBlocks); p.blocks++ {
+		if !p.budget.take(p.owner) {
+			return tooManyRequests(time.Second)
+		}
+	}
+	if p.blocks == 0 {
+		return nil
+	}
+	for decoder := newJSONDecoder(text); p.tokens <= maxJSONTokens; p.tokens++ {
+		if _, err := decoder.Token(); err != nil {
+			return nil // parse reports syntax errors.
+		}
+	}
+	return errTooLarge
+}
+
+func (p *jsonParser) close() {
+	if p.blocks > 0 {
+		p.budget.release(p.owner, p.blocks)
+	}
+}
+
+func newJSONDecoder(text []byte) *json.Decoder {
+	decoder := json.NewDecoder(bytes.NewReader(text))
+	decoder.UseNumber()
+	return decoder
+}
