@@ -38,10 +38,12 @@ func TestBotTokens_OwnerManagesBot(t *testing.T) {
 	b.call("getMe", "")
 
 	key := s.runKey(t, httpapi.KeysRequest{Create: "shop", Scopes: []string{"write", "moderate"}}, "")
-	s.Post(t, "Users.Suspend", fmt.Sprintf(`{"user_id":%q,"reason":"spam"}`, b.UserID), bearer(key)...).Want(t, 200, "")
-	b.wantUnauthorized()
-	s.Post(t, "Users.Reinstate", fmt.Sprintf(`{"user_id":%q}`, b.UserID), bearer(key)...).Want(t, 200, "")
-	b.call("getMe", "")
+	for _, suspended := range []string{b.UserID, "ann"} {
+		s.Post(t, "Users.Suspend", fmt.Sprintf(`{"user_id":%q,"reason":"spam"}`, suspended), bearer(key)...).Want(t, 200, "")
+		b.wantUnauthorized()
+		s.Post(t, "Users.Reinstate", fmt.Sprintf(`{"user_id":%q}`, suspended), bearer(key)...).Want(t, 200, "")
+		b.call("getMe", "")
+	}
 
 	limit := &pb.ImposeSanctionRequest{Sanction: &pb.Sanction{Kind: pb.Sanction_LIMITED, CaseId: 1, Automated: true}}
 	_, err := s.CallAs(entity.UserCaller(s.Tenants.Named("demo").Number, "eve", ""), "Sanctions.Impose", limit)

@@ -152,9 +152,12 @@ func load(v *entity.View, _ *pb.LoadBotRequest) (*pb.LoadBotResponse, error) {
 	if !ok {
 		return nil, user.ErrBotNotFound
 	}
-	account, _ := user.Accounts.Get(v)
+	var owner *pb.PersonStatusResponse // The owner's sanctions also apply to their bots.
+	if bot.OwnerId != "" {
+		owner = entity.AskOptional[*pb.PersonStatusResponse](v, &pb.PersonStatusRequest{UserId: bot.OwnerId})
+	}
 	_, inactive := user.RequireBot(v)
-	return &pb.LoadBotResponse{Bot: bot, Active: inactive == nil, Limited: account.GetLimited()}, nil
+	return &pb.LoadBotResponse{Bot: bot, Active: inactive == nil && !owner.GetSuspended(), Limited: user.IsLimited(v) || owner.GetLimited()}, nil
 }
 
 func get(v *entity.View, _ *pb.GetBotRequest) (*pb.GetBotResponse, error) {
