@@ -481,7 +481,7 @@ func (s *Server) registerUser(user string) {
 }
 
 func (s *Server) env() entity.Env {
-	return entity.Env{Now: s.now, SystemTime: s.now.Add(s.Ahead), RestoredAt: s.Restored, Policy: s.policy, Incarnation: 1, Answers: s.answers, Online: s.Online, Rooms: s.Occupants}
+	return entity.Env{Now: s.now, SystemTime: s.now.Add(s.Ahead), RestoredAt: s.Restored, Policy: s.policy, Incarnation: uint64(1 + s.Restored), Answers: s.answers, Online: s.Online, Rooms: s.Occupants}
 }
 
 // Call runs a call, makes it durable and delivers its tells.

@@ -33,6 +33,18 @@ func TestBotUpdates_EmptyPollWritesNothing(t *testing.T) {
 	}
 }
 
+func TestBotUpdates_OffsetFromBeforeRestoreKeepsNewUpdates(t *testing.T) {
+	t.Parallel()
+	s := newServer(t)
+	call, update := newBotQueue(t, s), []*pb.BotUpdate{{Kind: pb.BotUpdate_MESSAGE}}
+	call("Enqueue", &pb.EnqueueBotUpdatesRequest{Updates: update})
+	s.Restored = s.Now().Unix() // The bot has seen updates 2 to 4, which the backup lacks.
+	call("Enqueue", &pb.EnqueueBotUpdatesRequest{Updates: slices.Repeat(update, 4)})
+	if got := call("Poll", &pb.PollBotUpdatesRequest{Offset: 5}).Reply.(*pb.PollBotUpdatesResponse); got.Pending != 4 {
+		t.Errorf("%d updates are pending, want the 4 new ones", got.Pending)
+	}
+}
+
 func TestBotUpdates_FullQueueDropsOldest(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")

@@ -40,6 +40,9 @@ const (
 	maxPending = 100_000
 	// maxRemoved limits the updates that one Step removes to half of the lowest step_writes.
 	maxRemoved = 500
+	// restoreGap is the number of IDs to skip after a restore. The bot may have seen them already, so its offset
+	// would confirm new updates. IDs must stay small, because some libraries store them in 32 bits.
+	restoreGap = 10_000_000
 	// minResumeDelay and maxResumeDelay bound the interval at which the timer wakes the webhook worker. The
 	// interval grows with the age of the oldest update, so a webhook that is down causes few writes.
 	minResumeDelay, maxResumeDelay = 2 * time.Second, 30 * time.Second
@@ -50,6 +53,10 @@ func enqueue(tx *entity.Tx, req *pb.EnqueueBotUpdatesRequest) (*pb.EnqueueBotUpd
 		return nil, err
 	}
 	q := queues.Edit(tx)
+	if q.Incarnation != 0 && q.Incarnation != tx.Incarnation() {
+		q.LastId += restoreGap
+	}
+	q.Incarnation = tx.Incarnation()
 	before := q.Pending
 	for _, u := range req.Updates {
 		if !isAllowed(q, u.Kind) {
