@@ -76,11 +76,31 @@ func TestKeys_PassAdmitsOnlyItsHolderUntilBlocked(t *testing.T) {
 	s.deliver(bob, ann, pass, []byte("blocked"))
 
 	got := do[*pb.ReadMailboxResponse](s, ann, "Mailbox.Read", &pb.ReadMailboxRequest{Address: "ann"}).Envelopes
-	if len(got) != 1 || string(got[0].Body) != "admitted" {
-		t.Errorf("the mailbox has %v, want only the admitted envelope", got)
+	if len(got) != 1 || string(got[0].Body) != "admitted" || !got[0].PassOnly {
+		t.Errorf("the mailbox has %v, want only the admitted envelope, marked pass_only", got)
 	}
 	if len(out.Writes) != 2 || len(out.Events)+len(out.Tells) != 0 {
 		t.Errorf("a delivery made %d writes, %d events and %d tells, want only the envelope and its counter", len(out.Writes), len(out.Events), len(out.Tells))
+	}
+}
+
+func TestKeys_BlockedMemberCannotFillMailbox(t *testing.T) {
+	t.Parallel()
+	s := newServer(t)
+	ann, bob, cat := s.SignUp("ann"), s.SignUp("bob"), s.SignUp("cat")
+	s.publishKeys(ann)
+	s.Block(ann, bob)
+	stores := func(from entity.Caller) bool {
+		keys := []*pb.OutgoingEnvelope{{Address: "ann", Body: make([]byte, 1<<20)}}
+		return len(s.callOn(from, ann, "Mailbox.Deliver", &pb.DeliverEnvelopesRequest{UserId: "ann", KeysOnly: true, Member: true, Envelopes: keys}).Writes) > 0
+	}
+	for i := range 9 {
+		if got := stores(bob); got != (i < 8) {
+			t.Errorf("at %d MiB, a blocked member's keys are stored: %t", i, got)
+		}
+	}
+	if !stores(cat) {
+		t.Error("another member's keys were not stored")
 	}
 }
 

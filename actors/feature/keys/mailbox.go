@@ -22,6 +22,8 @@ const (
 	envelopeTTL = 30 * day
 	// maxEnvelopes and maxMailboxBytes limit one mailbox.
 	maxEnvelopes, maxMailboxBytes = 10_000, 32 << 20
+	// Blocked users can fill only 1/blockedShare of a mailbox with keys.
+	blockedShare = 4
 	// envelopePage limits the envelopes that one call returns or deletes.
 	envelopePage = 100
 )
@@ -29,11 +31,12 @@ const (
 func deliver(tx *entity.Tx, req *pb.DeliverEnvelopesRequest) (*pb.DeliverEnvelopesResponse, error) {
 	resp := &pb.DeliverEnvelopesResponse{}
 	for _, e := range req.Envelopes {
+		admitted, passOnly := admits(tx, req, e)
 		switch row := addressOf(tx, e.Address); {
 		case row == nil || user.RequireKnown(tx, req.UserId) != nil:
 			resp.Missing = append(resp.Missing, e.Address)
-		case !admits(tx, req, e):
-		case !appendEnvelope(tx, e.Address, &pb.Envelope{Body: e.Body, Day: today(tx), KeysOnly: req.KeysOnly}):
+		case !admitted:
+		case !appendEnvelope(tx, e.Address, &pb.Envelope{Body: e.Body, Day: today(tx), KeysOnly: req.KeysOnly, PassOnly: passOnly}):
 			resp.Full = append(resp.Full, e.Address)
 		case e.Notify && !req.KeysOnly:
 			resp.NotifyDeviceIds = append(resp.NotifyDeviceIds, row.DeviceId)
@@ -42,17 +45,22 @@ func deliver(tx *entity.Tx, req *pb.DeliverEnvelopesRequest) (*pb.DeliverEnvelop
 	return resp, nil
 }
 
-// admits reports whether the user accepts an envelope from the caller. A member of a shared conversation may
-// send keys even if blocked, because their group messages stay visible.
-func admits(tx *entity.Tx, req *pb.DeliverEnvelopesRequest, e *pb.OutgoingEnvelope) bool {
+// admits reports whether the user accepts an envelope from the caller, and whether that depends on its pass. A
+// member of a shared conversation may send keys even if blocked, because their group messages stay visible.
+func admits(tx *entity.Tx, req *pb.DeliverEnvelopesRequest, e *pb.OutgoingEnvelope) (admitted, passOnly bool) {
 	if req.KeysOnly {
-		return req.Member
+		box, _ := mailboxes.Get(tx, pb.MailboxStateKey{Address: e.Address})
+		hasRoom := box.GetLast()-box.GetAcked() < maxEnvelopes/blockedShare && box.GetBytes() < maxMailboxBytes/blockedShare
+		return req.Member && (hasRoom || !user.HasBlocked(tx, tx.Caller())), false
 	}
 	sender := user.Requester{Caller: tx.Caller(), Acquainted: user.HasDirect(&tx.View, tx.Caller())}
 	decision := user.May(tx, sender, pb.PrivacyAction_SEND_MESSAGE)
 	overridable := decision.Reason != pb.Reason_BLOCKED && decision.Reason != pb.Reason_MINOR
 	limited := sender.Limited && sender.Ref() != tx.Self() && !sender.Acquainted && !user.HasContact(tx, sender.Caller)
-	return decision.Allowed && !limited || overridable && hmac.Equal(e.Pass, passFor(tx, e.Address, sender.User))
+	if decision.Allowed && !limited {
+		return true, false
+	}
+	return overridable && hmac.Equal(e.Pass, passFor(tx, e.Address, sender.User)), true
 }
 
 // appendEnvelope stores an envelope and wakes its device. It returns false if the mailbox is full.
@@ -82,7 +90,7 @@ func read(v *entity.View, req *pb.ReadMailboxRequest) (*pb.ReadMailboxResponse, 
 	resp, size := &pb.ReadMailboxResponse{OneTimeKeys: countOneTimeKeys(v, req.Address), HasFallbackKey: hasFallbackKey(row)}, 0
 	box, _ := mailboxes.Get(v, pb.MailboxStateKey{Address: req.Address})
 	for key, e := range envelopes.ScanAfter(v, pb.EnvelopeByAddress(req.Address), pb.EnvelopeKey{Address: req.Address, Number: box.GetAcked()}) {
-		item := &pb.ReadMailboxResponse_Item{Number: key.Number, Body: e.Body, KeysOnly: e.KeysOnly}
+		item := &pb.ReadMailboxResponse_Item{Number: key.Number, Body: e.Body, KeysOnly: e.KeysOnly, PassOnly: e.PassOnly}
 		size += entity.EncodedSize(item)
 		if resp.More = len(resp.Envelopes) == envelopePage || size > entity.MaxPageBytes && len(resp.Envelopes) > 0; resp.More {
 			break

@@ -24,7 +24,7 @@ const restartDelay = { first: 500, longest: 60_000 };
 const httpOnly = /^(Keys\.Claim|Mailbox\.Send|EncryptedFiles\.)/;
 
 /** The user's own events that the engine needs. */
-const ownEvents = /^(KeysChanged|VaultChanged|MessagesHidden|DialogJoined|DialogLeft)$/;
+const ownEvents = /^(KeysChanged|SharingChanged|VaultChanged|MessagesHidden|DialogJoined|DialogLeft)$/;
 
 async function serve(
   { connection }: Core,

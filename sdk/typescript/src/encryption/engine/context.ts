@@ -95,6 +95,7 @@ export interface Tasks {
 export class Context {
   device: DeviceState = 'starting';
   encryptDirects = false;
+  sharesReceipts = false;
   account?: Account;
   /** Set once the device is linked and the library has loaded. */
   olm?: Olm;

@@ -67,6 +67,7 @@ export class Engine implements EngineApi {
     const ctx = engine.#ctx;
     ctx.account = await store.get('account');
     if (ctx.account) ctx.device = 'ready';
+    ctx.sharesReceipts = (await store.get<boolean>('shares-receipts')) ?? false;
     for await (const [, chat] of store.scan<Chat>('chat')) ctx.chats.set(chat.id, chat);
     for await (const [, peer] of store.scan<Peer>('peer')) ctx.peers.set(peer.user, peer);
     await ctx.jobs.run(() => expire(ctx));
@@ -110,6 +111,7 @@ export class Engine implements EngineApi {
   async #checkAccount() {
     const ctx = this.#ctx;
     await checkAccount(ctx);
+    if (ctx.device === 'ready') await this.#checkReceipts();
     ctx.changes.resumed = true;
     ctx.jobs.schedule('account', ctx.tasks.account, day); // Keeps the address from expiring.
     scheduleMailbox(ctx);
@@ -118,7 +120,17 @@ export class Engine implements EngineApi {
     for (const chat of ctx.chats.values()) this.#resume(chat);
   }
 
-  #resume(chat: Chat) {
+  /** checkReceipts copies the user's read receipt setting, which the server cannot apply to secret chats. */
+  async #checkReceipts() {
+    const ctx = this.#ctx;
+    const { on = false } = await ctx.call('Receipts.Sharing', {});
+    if (on === ctx.sharesReceipts) return;
+    ctx.sharesReceipts = on;
+    ctx.store.put('shares-receipts', on);
+    for (const chat of ctx.chats.values()) if (chat.secret) ctx.changes.chats.add(chat.id);
+  }
+
+#resume(chat: Chat) {
     if (isSecretChat(chat)) scheduleDelivery(this.#ctx, chat);
     else scheduleRepair(this.#ctx, chat);
     if (this.#ctx.blocks.has(chat.id)) this.#rosterChanged(chat);
@@ -143,7 +155,9 @@ export class Engine implements EngineApi {
       if (event.body.address === ctx.account?.address) scheduleMailbox(ctx);
     } else if (event.type === 'KeysChanged' || (event.type === 'VaultChanged' && ctx.device === 'locked')) {
       ctx.jobs.schedule('identity', () => this.#checkIdentity());
-    } else if (event.type === 'RosterChanged') {
+    } else if (event.type === 'SharingChanged') {
+      ctx.schedule('receipts', () => this.#checkReceipts());
+} else if (event.type === 'RosterChanged') {
       if (chat) this.#rosterChanged(chat);
       ctx.jobs.retryNow();
     } else if (event.type === 'MessagesHidden') {

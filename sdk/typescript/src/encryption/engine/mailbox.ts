@@ -28,10 +28,10 @@ export async function readMailbox(ctx: Context, olm: Olm) {
     const { envelopes = [] } = page;
     const hashes = (await ctx.store.get<string[]>('envelope-hashes')) ?? [];
     const fetched = new Set<string>();
-    for (const { body = '', keys_only } of envelopes) {
+    for (const { body = '', ...flags } of envelopes) {
       const hash = base64((await digest('SHA-256', body)).slice(0, 15));
       if (hashes.includes(hash)) continue;
-      await receiveEnvelope(ctx, olm, body, Boolean(keys_only), fetched);
+      await receiveEnvelope(ctx, olm, body, flags, fetched);
       hashes.push(hash);
       ctx.store.put('envelope-hashes', hashes.slice(-maxHashes));
     }
@@ -41,8 +41,11 @@ export async function readMailbox(ctx: Context, olm: Olm) {
   scheduleMailbox(ctx);
 }
 
+/** Flags say which restrictions the server has put on an envelope. */
+type Flags = { keys_only?: boolean; pass_only?: boolean };
+
 /** receiveEnvelope handles one envelope. `fetched` holds the senders whose keys are up to date. */
-async function receiveEnvelope(ctx: Context, olm: Olm, body: string, keysOnly: boolean, fetched: Set<string>) {
+async function receiveEnvelope(ctx: Context, olm: Olm, body: string, flags: Flags, fetched: Set<string>) {
   const opened = parse(envelope, parseJson(await unsealText(olm.account.addressKey, body)));
   if (!opened) return;
   const { sender, content } = opened;
@@ -52,10 +55,10 @@ async function receiveEnvelope(ctx: Context, olm: Olm, body: string, keysOnly: b
   }
   const result = await olm.receive(sender, content);
   if (result === 'failed') requestRetry(ctx, sender, 'failure');
-  else if (result) await handle(ctx, result.from, result.event, keysOnly);
+  else if (result) await handle(ctx, result.from, result.event, flags);
 }
 
-async function handle(ctx: Context, from: Device, event: OlmEvent, keysOnly: boolean) {
+async function handle(ctx: Context, from: Device, event: OlmEvent, { keys_only, pass_only = false }: Flags) {
   switch (event.type) {
     case 'm.room_key': {
       const chat = ctx.chats.get(Number(/^!(\d+):kith$/.exec(event.content.room_id)?.[1]));
@@ -66,8 +69,8 @@ async function handle(ctx: Context, from: Device, event: OlmEvent, keysOnly: boo
     case 'kith.resend':
       return acceptResend(ctx, from, event.content);
     case 'kith.retry':
-      return keysOnly || resendAll(ctx, from);
+      return keys_only || resendAll(ctx, from);
     case 'kith.secret':
-      return keysOnly || receiveSecret(ctx, from, event.content);
+      return keys_only || receiveSecret(ctx, from, event.content, pass_only);
   }
 }

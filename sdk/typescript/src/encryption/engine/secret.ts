@@ -92,12 +92,15 @@ async function startTimer(ctx: Context, chat: SecretChat, row: Row) {
   await saveRow(ctx, chat, { ...row, covered: undefined, expires_at: Date.now() + row.ttl_seconds * second });
 }
 
-/** startTimers starts the timers of an author's messages that have been read, and returns the last message. */
+/**
+ * startTimers starts the timers of an author's messages that have been read. It returns the last message that needs
+ * a receipt. With read receipts off, only timed messages do, so that they also disappear from the author's device.
+ */
 async function startTimers(ctx: Context, chat: SecretChat, author: string, after: number, through: number) {
   let last: Row | undefined;
   for await (const row of rowsOf(ctx, chat, { after, before: through + 1 })) {
     if (row.by !== author || row.hidden || !row.id) continue;
-    last = row;
+    if (ctx.sharesReceipts || row.ttl_seconds) last = row;
     if (!isShortLived(row)) await startTimer(ctx, chat, row);
   }
   return last;
@@ -166,11 +169,12 @@ export function resendAll(ctx: Context, from: Device) {
 }
 
 /** receiveSecret handles a `kith.secret` event. It must not call the server. */
-export async function receiveSecret(ctx: Context, from: Device, event: OlmContent<'kith.secret'>) {
+export async function receiveSecret(ctx: Context, from: Device, event: OlmContent<'kith.secret'>, passOnly: boolean) {
   const chat = secretChats(ctx).find((c) => c.secret.id === event.chat && c.peer === from.user);
   const json = JSON.stringify(event.payload);
   const payload = parsePayload(json);
-  if (!chat && payload?.type === 'invite' && from.user !== ctx.me) return accept(ctx, from, event.chat, payload.pass);
+  if (passOnly && (payload?.type === 'invite' || chat?.secret.state === 'accepting')) return; // A pass starts no chat.
+if (!chat && payload?.type === 'invite' && from.user !== ctx.me) return accept(ctx, from, event.chat, payload.pass);
   if (chat?.secret.state === 'inviting' && payload?.type === 'accept') {
     Object.assign(chat.secret, { state: 'open', device: from, pass: payload.pass, attempts: 0 });
     ctx.saveChat(chat);
