@@ -28,6 +28,8 @@ var (
 
 	Hidden       = entity.TableBy[pb.HiddenMessageKey]()
 	HiddenCounts = entity.TableBy[pb.HiddenCountKey]()
+	// UnsignedPosts stores the authors of a channel's unsigned posts. Only erasure may read it.
+	UnsignedPosts = entity.TableBy[pb.UnsignedPostKey]()
 )
 
 // Of returns the conversation's properties, or nil if it does not exist. The getters are safe to call on

@@ -87,7 +87,7 @@ func (d *driver) checkErased() {
 }
 
 // writeCanary makes a user write the canary to every kind of personal data. It sends messages only if the
-// policy erases them, and skips channels, whose unsigned posts have no recorded author.
+// policy erases them, and skips channels, whose admin log can keep a copy of an unsigned post.
 func (d *driver) writeCanary(who entity.Caller, messages bool) {
 	text := pb.TextContent(canary)
 	name := canary

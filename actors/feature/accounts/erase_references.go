@@ -92,13 +92,28 @@ func withoutName(e *entity.Event) entity.Message {
 
 // revoke revokes a member's messages in a range, and returns the last seq processed.
 func revoke(tx *entity.Tx, req *pb.ForgetMessagesRequest, through uint64) uint64 {
-	theirs, through := tx.MessagesBy(req.Member, req.From, through, conversation.RevokeBatch)
+	unsigned, through := unsignedPostsBy(tx, req.Member, req.From, through)
+	theirs, through := tx.MessagesBy(req.Member, req.From, through, conversation.RevokeBatch-len(unsigned))
+	theirs = append(theirs, unsigned...)
 	for _, seq := range theirs {
 		if !req.OnlyRestricted || conversation.IsRestrictedPost(tx, seq) {
 			conversation.RevokeAsServer(tx, seq)
 		}
 	}
 	return through
+}
+
+// unsignedPostsBy is like View.MessagesBy, for unsigned channel posts. It uses at most half of a batch.
+func unsignedPostsBy(tx *entity.Tx, author uint32, from, through uint64) (seqs []uint64, reached uint64) {
+	for key, post := range conversation.UnsignedPosts.ScanRange(tx, pb.UnsignedPostKey{Seq: from}, pb.UnsignedPostKey{Seq: through + 1}) {
+		if len(seqs) == conversation.RevokeBatch/2 || key.Seq >= from+messagesBatch/2 {
+			return seqs, key.Seq - 1
+		}
+		if post.Author == author {
+			seqs = append(seqs, key.Seq)
+		}
+	}
+	return seqs, through
 }
 
 // forgetOwner releases a name that belonged to an erased user.

@@ -13,6 +13,9 @@ import (
 var Feature = entity.Feature{Name: "channels", Parts: []entity.Part{
 	entity.Command(create),
 	entity.Command(change),
+	entity.After(onMessageSent),
+	entity.After(onMessageRevoked),
+	entity.After(onMessagesExpired),
 
 	entity.Command(view),
 	entity.Query(views),
