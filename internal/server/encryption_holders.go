@@ -150,6 +150,9 @@ func (n *Node) probeHolders() (healthy bool) {
 	defer cancel()
 	n.holders.mu.Lock()
 	defer n.holders.mu.Unlock()
+	if err := n.DB.Keys().Repair(); err != nil {
+		n.Log.Error("failed to repair the stored keyring; do not restart the server", "error", err)
+	}
 	results := n.DB.Keys().Probe(ctx, n.keyConfig().KeyHolders())
 	if ctx.Err() != nil {
 		return false
@@ -233,9 +236,8 @@ func (n *Node) replaceHolders(next config.Config) error {
 	}
 	n.holders.settings.Store(&next.Encryption)
 	n.holders.rewrapDue.Store(false)
-	// The previous holders can still get the current data key from any backup, so replace that too.
-	defer n.wakeRotation()
-	return n.DB.Keys().Rotate()
+	n.wakeRotation()
+	return nil
 }
 
 // recordKeyChange writes an audit entry. In a cluster, the entry names the node, because each has its own keyring.

@@ -129,14 +129,14 @@ func (k *Keyring) DropOldKeys() error {
 	return k.update(func(s *state) { s.keys = s.keys[len(s.keys)-1:] })
 }
 
-// Rewrap replaces the root key, and shares the new one among holders. It changes nothing unless every holder
-// can both wrap and unwrap its share. Existing backups still need the old holders.
+// Rewrap replaces the root key, and shares the new one among holders. It also rotates the data key, which the old
+// holders can get from any backup. It changes nothing unless every holder can both wrap and unwrap its share.
 func (k *Keyring) Rewrap(ctx context.Context, holders Holders) error {
 	root, shared, err := splitNewRoot(ctx, holders)
 	if err != nil {
 		return err
 	}
-	return k.update(func(s *state) { s.root, s.sharing = root, shared })
+	return k.update(func(s *state) { s.root, s.sharing, s.keys = root, shared, withNewKey(s.keys) })
 }
 
 // Repair rewrites the keyring if one of its copies is missing, invalid or outdated.

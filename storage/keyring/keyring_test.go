@@ -120,8 +120,8 @@ func TestRewrap_TestsTheNewHoldersFirst(t *testing.T) {
 	wantErr(t, k.Rewrap(t.Context(), next), nil)
 	wantErr(t, k.Probe(t.Context(), old)["a"], ErrWrongKey)
 	current, saved := must(Open(t.Context(), dir, next)), must(Open(t.Context(), backup, old))
-	if current.RootID() == saved.RootID() || !bytes.Equal(current.Active().Secret, saved.Active().Secret) {
-		t.Error("want a new root key and the same data key")
+	if current.RootID() == saved.RootID() || bytes.Equal(current.Active().Secret, saved.Active().Secret) {
+		t.Error("want a new root key and a new data key")
 	}
 }
 
