@@ -30,6 +30,24 @@ type AdminFlags struct {
 	Addr    string   `placeholder:"HOST:PORT" help:"Internal address of the server (listen.internal; default: 127.0.0.1:8002)."`
 }
 
+// AfterApply implements a Kong hook that selects the installed server by default.
+func (f *AdminFlags) AfterApply() error {
+	f.File = orSystemConfig(f.File, f.DataDir+f.Addr != "")
+	return nil
+}
+
+// orSystemConfig returns the installed server's configuration file, unless file, another flag, the environment or
+// a data directory in the working directory selects another server.
+func orSystemConfig(file string, selected bool) string {
+	if selected || file+os.Getenv(config.EnvPrefix+"CONFIG")+os.Getenv(config.EnvPrefix+"DATA_DIR") != "" || pathExists(filepath.Join("data", datadir.Store)) {
+		return file
+	}
+	if _, err := os.Stat(systemConfigFile); errors.Is(err, os.ErrNotExist) {
+		return ""
+	}
+	return systemConfigFile
+}
+
 // call sends a request with a JSON body to the internal listener, and decodes the response
 // into answer.
 func (f *AdminFlags) call(ctx context.Context, verb, path string, body, answer any) error {

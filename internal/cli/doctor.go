@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"net/http"
 	"os"
 	"slices"
@@ -33,17 +32,7 @@ func (DoctorCmd) Help() string {
 }
 
 // Run implements `kith doctor`.
-func (c *DoctorCmd) Run() error {
-	c.defaultToSystemConfig()
-	return c.Execute(os.Stdout)
-}
-
-// defaultToSystemConfig selects the installed server, unless the flags or the environment name another.
-func (f *AdminFlags) defaultToSystemConfig() {
-	if _, err := os.Stat(systemConfigFile); !errors.Is(err, fs.ErrNotExist) && f.File+f.DataDir+f.Addr+os.Getenv("KITH_CONFIG") == "" {
-		f.File = systemConfigFile
-	}
-}
+func (c *DoctorCmd) Run() error { return c.Execute(os.Stdout) }
 
 // Execute is like Run, but takes its inputs and outputs as arguments.
 func (c *DoctorCmd) Execute(out io.Writer) error {

@@ -36,7 +36,6 @@ func (PolicyCheckCmd) Help() string {
 
 // Run implements `kith policy check`.
 func (c *PolicyCheckCmd) Run() error {
-	c.defaultToSystemConfig()
 	return c.Execute(os.Stdout)
 }
 

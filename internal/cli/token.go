@@ -44,6 +44,12 @@ func (TokenCmd) Help() string {
 		"token that is issued while the server runs."
 }
 
+// AfterApply is like AdminFlags.AfterApply.
+func (c *TokenCmd) AfterApply() error {
+	c.File = orSystemConfig(c.File, c.DataDir != "")
+	return nil
+}
+
 // Run implements `kith token`.
 func (c *TokenCmd) Run() error { return c.Execute(os.Stdout, os.Environ(), time.Now()) }
 
