@@ -12,19 +12,6 @@ import (
 	"kith/actors/policy"
 )
 
-// Noun returns the English name of the conversation's type, for error messages.
-func Noun(info *pb.Conversation) string {
-	switch info.GetType() {
-	case pb.Conversation_CHANNEL:
-		return "channel"
-	case pb.Conversation_TRIBE:
-		return "tribe"
-	case pb.Conversation_ROOM:
-		return "room"
-	}
-	return "group"
-}
-
 // IsManaged reports whether the conversation has admins who manage its members through the Groups service.
 func IsManaged(info *pb.Conversation) bool {
 	is := info.GetType()

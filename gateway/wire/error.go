@@ -5,8 +5,6 @@ import "fmt"
 // WebSocket close codes from RFC 6455 §7.4.1. Session-level disconnects use codes of 3000 and above
 // instead.
 const (
-	CloseNormal      = 1000
-	CloseGoingAway   = 1001
 	CloseProtocol    = 1002 // a frame violates RFC 6455
 	CloseUnsupported = 1003 // a binary message where text is expected, or the reverse
 	CloseInvalidUTF8 = 1007 // text is not UTF-8
