@@ -108,3 +108,15 @@ func Sleep(ctx context.Context, d time.Duration) bool {
 		return true
 	}
 }
+
+// Every calls work repeatedly until stop is closed. It waits for interval before each call.
+func Every(stop <-chan struct{}, interval time.Duration, work func()) {
+	for {
+		select {
+		case <-stop:
+			return
+		case <-time.After(interval):
+			work()
+		}
+	}
+}

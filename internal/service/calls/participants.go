@@ -13,6 +13,7 @@ import (
 	"kith/actors/entity"
 	"kith/actors/invoke"
 	"kith/actors/pb"
+	"kith/internal/workgroup"
 )
 
 const (
@@ -65,14 +66,7 @@ func (s *Service) admit(req admitRequest) ([]*pb.IceServer, error) {
 
 // Run calls Sweep periodically until ctx is done. It polls because CallChanged signals can be lost.
 func (s *Service) Run(ctx context.Context) {
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(sweepInterval):
-			s.Sweep(ctx)
-		}
-	}
+	workgroup.Every(ctx.Done(), sweepInterval, func() { s.Sweep(ctx) })
 }
 
 // Sweep revokes the relay access of every participant that is no longer in its call.

@@ -16,6 +16,7 @@ import (
 	"kith/actors/pb"
 	"kith/gateway/httpapi"
 	"kith/gateway/ratelimit"
+	"kith/internal/workgroup"
 )
 
 const (
@@ -69,14 +70,7 @@ func (s *Service) Answer(from *httpapi.RequestInfo, req proto.Message) (proto.Me
 
 // Run calls Flush periodically until stop is closed.
 func (s *Service) Run(stop <-chan struct{}) {
-	for {
-		select {
-		case <-stop:
-			return
-		case <-time.After(flushInterval):
-			s.Flush(context.Background())
-		}
-	}
+	workgroup.Every(stop, flushInterval, func() { s.Flush(context.Background()) })
 }
 
 // Flush stores the pending counts. It drops a batch that fails, because a retry could count it twice.

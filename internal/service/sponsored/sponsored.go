@@ -18,6 +18,7 @@ import (
 	"kith/actors/pb"
 	"kith/gateway/httpapi"
 	"kith/gateway/ratelimit"
+	"kith/internal/workgroup"
 )
 
 const (
@@ -131,14 +132,7 @@ func (s *Service) count(key campaignKey, action pb.RecordSponsoredRequest_Action
 
 // Run calls Flush periodically until stop is closed.
 func (s *Service) Run(stop <-chan struct{}) {
-	for {
-		select {
-		case <-stop:
-			return
-		case <-time.After(flushInterval):
-			s.Flush(context.Background())
-		}
-	}
+	workgroup.Every(stop, flushInterval, func() { s.Flush(context.Background()) })
 }
 
 // Flush stores the pending counts. It drops a batch that fails, because a retry could count it twice.
