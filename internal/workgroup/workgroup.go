@@ -78,6 +78,14 @@ func (g *Group) Try(work func() error) (err error) {
 	return work()
 }
 
+// GoTry runs work like Try, but in a new goroutine, and passes its error to done. If the group is stopped,
+// it passes errStopped instead. It never calls done on the caller's goroutine, as host.Consumer requires.
+func (g *Group) GoTry(work func() error, done func(error), errStopped error) {
+	if !g.Go(func() { done(g.Try(work)) }) {
+		go done(errStopped) // The goroutine exits when done returns.
+	}
+}
+
 // recoverPanic logs a panic's type and stack. It omits the value, which could contain user content.
 func (g *Group) recoverPanic(err *error) {
 	if p := recover(); p != nil {

@@ -177,9 +177,7 @@ func (*Service) Wants(entity.Tenant) bool { return true }
 
 // Handle implements host.Consumer.
 func (s *Service) Handle(e entity.JournalEntry, done func(error)) {
-	if !s.group.Go(func() { done(s.group.Try(func() error { return s.consume(e) })) }) {
-		go done(context.Canceled)
-	}
+	s.group.GoTry(func() error { return s.consume(e) }, done, context.Canceled)
 }
 
 func (s *Service) consume(e entity.JournalEntry) error {

@@ -77,9 +77,7 @@ func (m *Mailer) Wants(entity.Tenant) bool { return true }
 
 // Handle implements host.Consumer.
 func (m *Mailer) Handle(e entity.JournalEntry, done func(error)) {
-	if !m.group.Go(func() { done(m.group.Try(func() error { return m.enqueue(e) })) }) {
-		go done(errMailerStopped)
-	}
+	m.group.GoTry(func() error { return m.enqueue(e) }, done, errMailerStopped)
 }
 
 // enqueue waits for one of the tenant's connections, and makes one attempt.
