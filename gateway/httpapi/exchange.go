@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"math/rand/v2"
 	"net/netip"
@@ -65,6 +66,15 @@ func (x *Exchange) Policy() *policy.Policy { return x.server.policy(x.Caller.Ten
 
 // ResetLatency excludes the time so far from the latency metric. Call it after streaming a request body.
 func (x *Exchange) ResetLatency() { x.began = time.Now() }
+
+// WriteJSON replaces the response body with the JSON encoding of body. It does not escape HTML characters.
+func (x *Exchange) WriteJSON(body any) error {
+	x.Ctx.ResetBody()
+	x.Ctx.SetContentType("application/json")
+	encoder := json.NewEncoder(x.Ctx)
+	encoder.SetEscapeHTML(false)
+	return encoder.Encode(body)
+}
 
 // internalError returns the problem for a request that failed because of a bug.
 func (x *Exchange) internalError() *Problem {

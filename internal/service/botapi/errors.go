@@ -195,5 +195,5 @@ func writeError(x *httpapi.Exchange, p *httpapi.Problem) {
 	if e.retryAfter > 0 {
 		body.Parameters = &responseParameters{e.retryAfter}
 	}
-	_ = writeResponse(x, body) // Encoding strings and numbers cannot fail.
+	_ = x.WriteJSON(body) // Encoding strings and numbers cannot fail.
 }

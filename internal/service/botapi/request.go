@@ -2,7 +2,6 @@ package botapi
 
 import (
 	"context"
-	"encoding/json"
 	"strings"
 	"time"
 
@@ -49,7 +48,7 @@ func (s *Service) serveMethod(x *httpapi.Exchange) *httpapi.Problem {
 	if err != nil {
 		return problemOf(err)
 	}
-	if err := writeResponse(x, response{OK: true, Result: result}); err != nil {
+	if err := x.WriteJSON(response{OK: true, Result: result}); err != nil {
 		return problemOf(err)
 	}
 	return nil
@@ -97,14 +96,6 @@ func (r *request) runWebhookReply(contentType string, body []byte) error {
 	}
 	r.record(m, err)
 	return err
-}
-
-func writeResponse(x *httpapi.Exchange, body response) error {
-	x.Ctx.ResetBody()
-	x.Ctx.SetContentType("application/json")
-	encoder := json.NewEncoder(x.Ctx)
-	encoder.SetEscapeHTML(false)
-	return encoder.Encode(body)
 }
 
 // call runs a native method, which may be internal, as the bot. An expensive call counts as several

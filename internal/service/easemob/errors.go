@@ -88,5 +88,5 @@ func (s *Service) writeError(x *httpapi.Exchange, p *httpapi.Problem) {
 		body["reason"] = p.Reason
 	}
 	x.Ctx.SetStatusCode(e.status)
-	_ = writeJSON(x, body) // Strings and numbers always marshal.
+	_ = x.WriteJSON(body) // Strings and numbers always marshal.
 }

@@ -2,7 +2,6 @@ package easemob
 
 import (
 	"crypto/sha256"
-	"encoding/json"
 	"fmt"
 	"strings"
 	"time"
@@ -63,7 +62,7 @@ func serve(x *httpapi.Exchange) *httpapi.Problem {
 		if resp, ok := result.(*response); ok {
 			result = r.wrap(resp)
 		}
-		err = writeJSON(x, result)
+		err = x.WriteJSON(result)
 	}
 	if err != nil {
 		return problemOf(err)
@@ -102,14 +101,6 @@ func (r *request) uuid(user string) string {
 	b := sha256.Sum256([]byte(r.tenant.ClientID + "/" + user))
 	b[6], b[8] = b[6]&0x0f|0x80, b[8]&0x3f|0x80
 	return fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:16])
-}
-
-func writeJSON(x *httpapi.Exchange, body any) error {
-	x.Ctx.ResetBody()
-	x.Ctx.SetContentType("application/json")
-	encoder := json.NewEncoder(x.Ctx)
-	encoder.SetEscapeHTML(false)
-	return encoder.Encode(body)
 }
 
 // asTenant calls a native method as the tenant. It is safe for concurrent use.
