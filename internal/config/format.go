@@ -3,6 +3,7 @@ package config
 import (
 	"encoding"
 	"fmt"
+	"maps"
 	"net/url"
 	"reflect"
 	"slices"
@@ -44,9 +45,9 @@ func sectionOf(v reflect.Value, key string) section {
 		switch {
 		case name == "-":
 		case f.Type == reflect.TypeFor[policy.PremiumLimits]():
-			s.below = append(s.below, premiumLimitsSection(v.Field(i).Interface().(policy.PremiumLimits), join(key, name)))
+			s.below = append(s.below, mapSection(v.Field(i).Interface().(policy.PremiumLimits), join(key, name)))
 		case f.Type == reflect.TypeFor[PolicyValues]():
-			s.below = append(s.below, v.Field(i).Interface().(PolicyValues).section(join(key, name)))
+			s.below = append(s.below, mapSection(v.Field(i).Interface().(PolicyValues), join(key, name)))
 		case f.Type.Kind() == reflect.Map:
 			for _, one := range slices.SortedFunc(v.Field(i).Seq(), func(a, b reflect.Value) int { return strings.Compare(a.String(), b.String()) }) {
 				s.below = append(s.below, sectionOf(v.Field(i).MapIndex(one), join(join(key, name), one.String())))
@@ -230,4 +231,13 @@ func tomlString(s string) string {
 	}
 	b.WriteByte('"')
 	return b.String()
+}
+
+// mapSection returns a section with one setting per map entry, sorted by name.
+func mapSection[V any](values map[string]V, key string) section {
+	s := section{key: key}
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		s.values = append(s.values, setting{name: name, value: reflect.ValueOf(values[name])})
+	}
+	return s
 }

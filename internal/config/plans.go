@@ -46,14 +46,6 @@ func (v PolicyValues) applyTo(p *policy.Policy) {
 	}
 }
 
-func (v PolicyValues) section(key string) section {
-	s := section{key: key}
-	for _, name := range slices.Sorted(maps.Keys(v)) {
-		s.values = append(s.values, setting{name: name, value: reflect.ValueOf(v[name])})
-	}
-	return s
-}
-
 // policyValues decodes [plans.NAME.policy].
 func (d *decoder) policyValues(dst reflect.Value, value any, key string) {
 	var p policy.Policy

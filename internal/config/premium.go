@@ -41,11 +41,3 @@ func (d *decoder) premiumLimits(dst reflect.Value, value any, key string) {
 		dst.Set(reflect.ValueOf(limits))
 	}
 }
-
-func premiumLimitsSection(limits policy.PremiumLimits, key string) section {
-	s := section{key: key}
-	for _, name := range slices.Sorted(maps.Keys(limits)) {
-		s.values = append(s.values, setting{name: name, value: reflect.ValueOf(limits[name])})
-	}
-	return s
-}
