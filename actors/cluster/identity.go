@@ -131,13 +131,13 @@ func (f Folders) openLog(c *identity, log *slog.Logger) (*storage.DB, *raft.Log,
 // newKey derives the seed of the cluster key from secretFile, or generates a random seed if secretFile is
 // empty.
 func newKey(secretFile string) ([]byte, error) {
-	const leastBytes = 32
+	const minBytes = 32
 	if secretFile == "" {
 		return random(ed25519.SeedSize), nil
 	}
 	secret, err := keyfile.ReadPrivate(secretFile)
-	if err == nil && len(secret) < leastBytes {
-		err = fmt.Errorf("%s must contain at least %d bytes", secretFile, leastBytes)
+	if err == nil && len(secret) < minBytes {
+		err = fmt.Errorf("%s must contain at least %d bytes", secretFile, minBytes)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("cluster.secret_file: %w", err)

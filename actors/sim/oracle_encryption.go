@@ -13,8 +13,8 @@ import (
 	"kith/actors/pb"
 )
 
-// ciphertextLife is how long a message may wait for a device. Metadata lasts at least as long.
-const ciphertextLife = 30 * 24 * time.Hour
+// ciphertextTTL is how long a message may wait for a device. Metadata lasts at least as long.
+const ciphertextTTL = 30 * 24 * time.Hour
 
 // encryptionModel is the oracle's state of an end-to-end encrypted conversation.
 type encryptionModel struct {
@@ -92,7 +92,7 @@ func (t *conversationModel) expectedCiphertext(seq uint64, got, want *pb.Content
 // ciphertextMayExpire reports whether the run's clocks have spanned enough time for any ciphertext to expire.
 // Only runs with a wrong clock do.
 func (o *oracle) ciphertextMayExpire() bool {
-	return o.latestTime-o.earliestTime >= ciphertextLife.Milliseconds()
+	return o.latestTime-o.earliestTime >= ciphertextTTL.Milliseconds()
 }
 
 // recordTime widens the range of times that Steps have seen.

@@ -109,11 +109,11 @@ func lostDates(tx *entity.Tx, guest, organizer *pb.Member) (lost []date) {
 	return lost
 }
 
-// answeredBy returns the dates for which a member has an RSVP. If turnedAway is true, it includes dates
+// answeredBy returns the dates for which a member has an RSVP. If includeRemoved is true, it includes dates
 // from which the organizer removed them.
-func answeredBy(tx *entity.Tx, member uint32, turnedAway bool) (dates []date) {
+func answeredBy(tx *entity.Tx, member uint32, includeRemoved bool) (dates []date) {
 	for key, row := range answers.Scan(tx, pb.MeetupAnswerByMember(member)) {
-		if g, _ := load(tx, key.Seq); turnedAway || row.State != pb.Attendance_REMOVED_BY_ORGANISER {
+		if g, _ := load(tx, key.Seq); includeRemoved || row.State != pb.Attendance_REMOVED_BY_ORGANISER {
 			dates = append(dates, g.on(key.Date))
 		}
 	}

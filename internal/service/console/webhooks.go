@@ -17,9 +17,9 @@ func (c *Console) webhooks(operator string, req tenantRequest) (w webhook, err e
 	t, err := c.tenant(operator, req)
 	if err == nil {
 		w.Status, w.Configured = t.webhookStatus()
-		var owed []entity.JournalEntry
-		owed, err = c.Host.PendingEvents(webhooks.ConsumerName, t.number, false)
-		w.Waiting = len(owed)
+		var pending []entity.JournalEntry
+		pending, err = c.Host.PendingEvents(webhooks.ConsumerName, t.number, false)
+		w.Waiting = len(pending)
 	}
 	return w, err
 }
@@ -54,8 +54,8 @@ func (c *Console) redeliver(operator string, req redeliverRequest) (none, error)
 	c.Webhooks.Resume(t.number)
 	c.others.resume(t.number)
 	event := entity.JournalEntry{Ref: entity.Conversation(t.number, req.ConversationID), Seq: req.Seq}
-	owed, err := c.Host.PendingEvents(webhooks.ConsumerName, t.number, true)
-	if err == nil && named && !slices.Contains(owed, event) {
+	pending, err := c.Host.PendingEvents(webhooks.ConsumerName, t.number, true)
+	if err == nil && named && !slices.Contains(pending, event) {
 		c.resend(event)
 		c.others.resend(event)
 	}

@@ -198,14 +198,14 @@ func (w *Worker) tellPage(of entity.Ref, news *pb.PushLogRange, users []string) 
 	}
 	var due []DueDevices
 	for i, user := range users {
-		switch owed, err := await[*pb.EnqueuePushResponse](w, results[i]); {
+		switch enqueued, err := await[*pb.EnqueuePushResponse](w, results[i]); {
 		case transient(err):
 			failure = err
 		case err != nil:
 			w.metrics.unread.Inc()
 		default:
-			w.metrics.slowed.Add(float64(owed.Slowed))
-			due = append(due, DueDevices{Tenant: of.Tenant, User: user, Targets: owed.Due})
+			w.metrics.slowed.Add(float64(enqueued.Slowed))
+			due = append(due, DueDevices{Tenant: of.Tenant, User: user, Targets: enqueued.Due})
 		}
 	}
 	w.route(due...)

@@ -20,7 +20,7 @@ import (
 	"kith/actors/pb"
 )
 
-// fakeProvider starts a provider whose codes are the claims that it then signs. The stories of the web client sign
+// fakeProvider starts a provider whose codes are the claims that it then signs. The browser tests sign
 // in at a real one.
 func fakeProvider(t *testing.T) Provider { return fakeProviderAt(t, "", "SELF") }
 
