@@ -2,6 +2,7 @@ package entity
 
 import (
 	"fmt"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -38,7 +39,7 @@ type SimHints struct {
 }
 
 // A Part is one component of a Feature. Create it with Command, Query, Before, After, AfterCommands,
-// OnChange, ConsumedBy, Kind, Define or Verify.
+// OnChange, OnSweep, ConsumedBy, Kind, Define or Verify.
 type Part struct {
 	in      proto.Message // the request or event type handled
 	out     proto.Message // methods only
@@ -50,6 +51,7 @@ type Part struct {
 
 	consumer    *Consumer   // ConsumedBy only
 	change      *policyHook // OnChange only
+	sweep       *sweepHook  // OnSweep only
 	onClockBack func(*Tx)   // OnClockBack only
 
 	kind  pb.Kind // Kind, Verify and OnClockBack only
@@ -146,6 +148,19 @@ type policyHook struct {
 	key  policy.Duration
 	kind pb.Kind
 	run  func(*Tx)
+}
+
+// OnSweep registers a hook that clears expired fields in rows that outlive them. It runs in every sweep of an
+// entity of the kind, and after ttl changes. It returns the next expiry, or zero. A Step that writes such a field
+// must also write a row with the same TTL, which schedules the first sweep.
+func OnSweep(ttl policy.Duration, kind pb.Kind, h func(*Tx) time.Time) Part {
+	return Part{sweep: &sweepHook{ttl, kind, h}}
+}
+
+type sweepHook struct {
+	ttl  policy.Duration
+	kind pb.Kind
+	run  func(*Tx) time.Time
 }
 
 // OnClockBack registers a hook for entities that emitted an event while the clock was ahead. It runs in

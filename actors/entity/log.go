@@ -148,7 +148,7 @@ func (v *View) Event(seq uint64) *Event {
 	}
 	v.charge(1)
 	s := v.rows.get(logKey(v.scratch[:0], v.ref, seq))
-	if s == nil {
+	if s == nil || IsTombstone(s.val) {
 		return nil
 	}
 	return v.event(eventRow{seq: seq, val: s.val})
@@ -160,7 +160,7 @@ func (v *View) ReadScope(viewer Caller) ReadScope {
 }
 
 // Events yields the events of the log in [from, through], backwards if reverse, until yield
-// returns false. It does not check who may see them.
+// returns false. It does not check who may see them, and yields a tombstone as Unreadable.
 func (v *View) Events(from, through uint64, reverse bool, yield func(*Event) bool) {
 	v.eventRows(from, through, reverse, func(row eventRow) bool {
 		return yield(v.event(row))

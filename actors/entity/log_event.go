@@ -214,6 +214,12 @@ const classOffset = 9
 // ClassOf returns the class of an encoded event row.
 func ClassOf(row []byte) pb.Class { return pb.Class(row[classOffset] &^ hasReplyFlag) }
 
+// IsTombstone reports whether an encoded event row replaces a log's expired last event. A tombstone has only
+// the event's position and time. Its type is Unreadable, whose number takes one byte.
+func IsTombstone(row []byte) bool {
+	return len(row) > classOffset+1 && uint32(row[classOffset+1]) == unreadable
+}
+
 // TimeOf returns the timestamp of an encoded event row.
 func TimeOf(key, row []byte) (time.Time, error) {
 	h, _, err := parseEvent(binary.BigEndian.Uint64(key[len(key)-8:]), row)

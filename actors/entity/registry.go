@@ -27,6 +27,7 @@ type Registry struct {
 	tables      map[uint32]protoreflect.MessageType // row types by table number
 	ttlTables   []ttlTable
 	policyHooks []*policyHook
+	sweepHooks  []*sweepHook
 	onClockBack map[pb.Kind][]func(*Tx)
 	exported    []exportedTable
 	kinds       map[pb.Kind]*KindRules
@@ -95,6 +96,9 @@ func newIn(packages []protoreflect.FullName, features []Feature) (*Registry, err
 		for _, p := range f.Parts {
 			if p.change != nil {
 				r.policyHooks = append(r.policyHooks, p.change)
+			}
+			if p.sweep != nil {
+				r.sweepHooks = append(r.sweepHooks, p.sweep)
 			}
 			if p.onClockBack != nil {
 				r.onClockBack[p.kind] = append(r.onClockBack[p.kind], p.onClockBack)

@@ -64,7 +64,7 @@ var sweepName pb.TimerKey
 // is the earliest expiry of the Step's stored replies, or zero.
 func (m *Memory) scheduleSweep(tx *Tx, requests time.Time) {
 	var due time.Time
-	if last := m.head; len(tx.events) > 0 && last.Seq > last.Message { // An earlier sweep may have kept this change because it was the last event.
+	if last := m.head; len(tx.events) > 0 && last.Seq > last.Message { // The previous event may be a tombstone, which is no longer needed.
 		at := tx.eventTime(last.Seq, last.At)
 		due = time.UnixMilli(max(at, tx.now.Add(-RecoveryWindow.Of(tx.policy)).UnixMilli())).Add(RecoveryWindow.Of(tx.policy))
 	}
@@ -119,6 +119,11 @@ func (m *Memory) sweep(r *Registry, env Env, changes ...*policyHook) Outcome {
 	}
 	next := earlier(m.sweepChanges(tx), tx.sweepTTLTables())
 	if !next.Equal(tx.now) { // If next is now, the batch is already full.
+		for _, hook := range r.sweepHooks {
+			if hook.kind == m.ref.Kind {
+				next = earlier(next, hook.run(tx))
+			}
+		}
 		next = earlier(next, tx.sweepMessages())
 	}
 	if tx.err != nil {
@@ -188,12 +193,38 @@ func (m *Memory) sweepChanges(tx *Tx) (next time.Time) {
 	}
 	if next.IsZero() {
 		at = max(at, tx.head.Seq) // No changes are left before the last event.
+		next = tx.sweepLastChange()
 	}
 	if at > from {
 		floor = floors.Edit(tx)
 		floor.Changes = at
 		floors.Put(tx, floor)
 	}
+	return next
+}
+
+// sweepLastChange replaces the log's last event with a tombstone if it is an expired change. The row cannot
+// be deleted, because it stores the log's position. It returns when the change expires, or zero.
+func (tx *Tx) sweepLastChange() (next time.Time) {
+	seq := tx.head.Seq
+	if seq == tx.head.Message {
+		return next
+	}
+	old := tx.row(seq)
+	if old.val == nil || IsTombstone(old.val) {
+		return next
+	}
+	h := tx.header(old)
+	if end := time.UnixMilli(tx.eventTime(seq, h.at)).Add(RecoveryWindow.Of(tx.policy)); end.After(tx.now) {
+		return end
+	}
+	body := &pb.Unreadable{}
+	h.number, h.by, h.keyID = unreadable, 0, 0
+	tx.replaceRow(old, encodeEvent(seq, &h, tx.reg.events.of(body), body))
+	tx.countSwept(SweptChanges)
+	floor := floors.Edit(tx)
+	floor.Heard = seq + 1
+	floors.Put(tx, floor)
 	return next
 }
 
@@ -268,6 +299,9 @@ func (r *Registry) RetentionHash(p *policy.Policy) uint64 {
 	}
 	for _, c := range r.policyHooks {
 		spans = append(spans, c.key.Of(p))
+	}
+	for _, hook := range r.sweepHooks {
+		spans = append(spans, hook.ttl.Of(p))
 	}
 	for _, span := range spans {
 		fmt.Fprintln(h, span)

@@ -108,7 +108,29 @@ func TestSweep_IsSpreadOverTime(t *testing.T) {
 	}
 }
 
-// A change that is the last event stays; it goes when others have come after it.
+func TestSweep_ReplacesLastChangeWithTombstone(t *testing.T) {
+	w := newFixture(t)
+	w.must(Say("x"), Note(1))
+	w.sweepFor(entity.RecoveryWindow.Of(&w.policy) - time.Hour)
+	before := w.reg.Position(w.store.Rows(), one, ann, &w.policy, 1)
+	if page := w.reg.Replay(w.store.Rows(), one, ann, &w.policy, 1, 9); len(page.Events) != 1 {
+		t.Fatalf("replay within the recovery window = %v, want the change", page)
+	}
+	w.sweepFor(3 * time.Hour)
+	if e, err := w.reg.EventAt(w.store.Rows(), entity.JournalEntry{Ref: one, Seq: 2}, &w.policy); e != nil || err != nil {
+		t.Errorf("EventAt = %v, %v; want no event", e, err)
+	}
+	if p := w.reg.Position(w.store.Rows(), one, ann, &w.policy, 1); p.Head != 2 || p.Floor != 3 || p.Revision != before.Revision {
+		t.Errorf("position = %+v, want head 2, floor 3 and revision %d", p, before.Revision)
+	}
+	for after, recovers := range []bool{false, false, true} {
+		if page := w.reg.Replay(w.store.Rows(), one, ann, &w.policy, uint64(after), 9); (page.Err == nil) != recovers {
+			t.Errorf("replay after %d = %v, want success: %t", after, page.Err, recovers)
+		}
+	}
+}
+
+// The tombstone of a change stays until another event follows it.
 func TestSweep_DeletesChangeOnceItIsNotLast(t *testing.T) {
 	w := newFixture(t)
 	w.must(Say("x"), Note(1))

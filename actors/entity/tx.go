@@ -266,14 +266,17 @@ func (tx *Tx) Rewrite(seq uint64, body Message) {
 	if t.Number != h.number {
 		panic(fmt.Sprintf("entity: Rewrite of event %d changes its type to %s", seq, t.Name))
 	}
-	val := encodeEvent(seq, &h, t, body)
-	PutRevision(val, old.revision())
-	if tx.Mutant(mutant.RevokedBodyStays) {
-		return
+	if !tx.Mutant(mutant.RevokedBodyStays) {
+		tx.replaceRow(old, encodeEvent(seq, &h, t, body))
 	}
-	tx.removed = append(tx.removed, seqRange{seq, seq})
+}
+
+// replaceRow overwrites an event's row with val, and preserves its revision.
+func (tx *Tx) replaceRow(old eventRow, val []byte) {
+	PutRevision(val, old.revision())
+	tx.removed = append(tx.removed, seqRange{old.seq, old.seq})
 	tx.saveInlineReply(old)
-	row := eventRow{seq: seq, val: val, hasRevision: old.hasRevision}
+	row := eventRow{seq: old.seq, val: val, hasRevision: old.hasRevision}
 	if row.first = old.first; row.hasRevision && row.first == nil {
 		row.first = old.val
 	}
@@ -300,7 +303,7 @@ func (tx *Tx) row(seq uint64) eventRow {
 func (tx *Tx) Event(seq uint64) *Event {
 	tx.charge(1)
 	row := tx.row(seq)
-	if row.val == nil {
+	if row.val == nil || IsTombstone(row.val) {
 		return nil
 	}
 	e, err := tx.reg.decodeEvent(&tx.View, &row)

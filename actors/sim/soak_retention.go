@@ -28,7 +28,6 @@ func (t *soakRun) checkRetention() {
 	w := t.world
 	now, ends := w.core.Now(), map[string]time.Time{}
 	view := w.db.Snapshot()
-	last := "" // key of the previous event row
 	err := view.Scan(nil, nil, false, func(key, val []byte) bool {
 		table, err := t.reg.TableOf(key)
 		if err != nil {
@@ -40,15 +39,7 @@ func (t *soakRun) checkRetention() {
 			return true
 		}
 		ends[string(key)] = end
-		if table != "Log" {
-			t.checkNotOverdue(string(key), end, now)
-			return true
-		}
-		// A log's last event stores the log's position, so it is kept until the next event.
-		if at, _ := entity.TimeOf(key, val); last != "" && entity.RefOfKey(key) == entity.RefOfKey([]byte(last)) && now.Sub(at).Hours() > graceHours {
-			t.checkNotOverdue(last, ends[last], now)
-		}
-		last = string(key)
+		t.checkNotOverdue(string(key), end, now)
 		return true
 	})
 	if err = errors.Join(err, view.Close()); err != nil {
@@ -78,6 +69,9 @@ func (t *soakRun) checkNotOverdue(key string, end, now time.Time) {
 func (t *soakRun) rowExpiry(table string, key, val []byte) (end time.Time, limited bool) {
 	pol := cmp.Or(t.soak.Promised, &t.soak.Policy)
 	if table == "Log" {
+		if entity.IsTombstone(val) {
+			return end, false // The event counts as deleted.
+		}
 		at, err := entity.TimeOf(key, val)
 		if err != nil {
 			t.world.fail("an event: %w", err)
@@ -94,6 +88,12 @@ func (t *soakRun) rowExpiry(table string, key, val []byte) (end time.Time, limit
 		}
 		return at.Add(life), true
 	}
+	return DeclaredExpiry(pol, table, key, val)
+}
+
+// DeclaredExpiry returns when a row expires according to its table's options, or false if it does not. It is
+// independent of the kernel's calculation, and panics if the row is corrupt.
+func DeclaredExpiry(pol *policy.Policy, table string, key, val []byte) (end time.Time, limited bool) {
 	row, err := protoregistry.GlobalTypes.FindMessageByName(protoreflect.FullName("kith.v1." + table))
 	if err != nil {
 		return end, false
@@ -113,7 +113,7 @@ func (t *soakRun) rowExpiry(table string, key, val []byte) (end time.Time, limit
 	}
 	m := row.New()
 	if err := proto.Unmarshal(val, m.Interface()); err != nil {
-		t.world.fail("a row of the table %s: %w", table, err)
+		panic("sim: corrupt row of the table " + table)
 	}
 	at := m.Get(row.Descriptor().Fields().ByName(protoreflect.Name(option.At))).Int()
 	return time.UnixMilli(at).Add(keep), at != 0

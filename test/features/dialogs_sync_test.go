@@ -87,6 +87,24 @@ func TestDialogs_LongListIsCompleteAndOrdered(t *testing.T) {
 	check("few reads", 1, &pb.ListDialogsRequest{})
 }
 
+func TestDialogs_SyncResetsOnlyIfExpiredLastChangeWasMissed(t *testing.T) {
+	t.Parallel()
+	s, alice := newServer(t), caller(1, "alice")
+	group := s.CreateGroup(alice)
+	seq := s.Send(alice, group, "oops")
+	_, behind, _ := s.syncAll(alice, "", &pb.SyncRequest{})
+	do[*pb.RevokeResponse](s, alice, "Messages.Revoke", &pb.RevokeRequest{ConversationId: group, Seq: seq})
+	_, current, _ := s.syncAll(alice, "", &pb.SyncRequest{})
+	s.Wait(2 * entity.RecoveryWindow.Of(s))
+	if got := do[*pb.SyncResponse](s, alice, "Dialogs.Sync", &pb.SyncRequest{Token: behind}).Dialogs; len(got) != 1 || !got[0].Reset_ {
+		t.Errorf("a device that missed the change got %v, want a reset", got)
+	}
+	s.Send(alice, group, "news")
+	if got := do[*pb.SyncResponse](s, alice, "Dialogs.Sync", &pb.SyncRequest{Token: current}).Dialogs; len(got) != 1 || len(got[0].Events) != 1 {
+		t.Errorf("a device that has the change got %v, want the new message", got)
+	}
+}
+
 func TestDialogs_SyncReturnsEachOnce(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)

@@ -45,7 +45,7 @@ func droppedSince(v *entity.View, since uint64) (dropped bool) {
 	if floor == 1 {
 		return false
 	}
-	v.Events(floor, v.Head().Seq, false, func(e *entity.Event) bool {
+	v.Events(floor-1, v.Head().Seq, false, func(e *entity.Event) bool { // The last deleted event may have left a tombstone.
 		dropped = e.Revision > since
 		return false
 	})
