@@ -16,6 +16,15 @@ var (
 	SignedOut = entity.OneRow[pb.SignedOut]()
 )
 
+// DeviceTTL is the retention period of inactive devices and of sign-in details.
+var DeviceTTL = policy.NewDuration("device_ttl", 365*day, policy.Setting[time.Duration]{Min: 30 * day, Max: 1095 * day,
+	Profiles: map[string]time.Duration{"baba": 90 * day},
+	Promised: map[string][2]time.Duration{
+		"kaliu": {180 * day, 1095 * day}, "baba": {30 * day, 90 * day}, "chatters": {30 * day, 365 * day},
+	},
+	About: "is how long an inactive device stays in its user's device list, and how long an active one keeps the time and place of " +
+		"its sign-in. The baba profile promises to keep such data for at most 90 days."})
+
 const (
 	// maxSignedOut limits the signed-out devices that are tracked individually. It allows for apps that
 	// generate a new device ID at every sign-in.

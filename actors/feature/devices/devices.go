@@ -10,7 +10,6 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
-	"kith/actors/policy"
 	"kith/actors/user"
 )
 
@@ -25,15 +24,6 @@ var Feature = entity.Feature{Name: "devices", Parts: []entity.Part{
 	entity.After(onSignedIn),
 	entity.After(onAccountErased),
 }}
-
-// The Device table refers to this policy key by name.
-var _ = policy.NewDuration("device_ttl", 365*day, policy.Setting[time.Duration]{Min: 30 * day, Max: 1095 * day,
-	Profiles: map[string]time.Duration{"baba": 90 * day},
-	Promised: map[string][2]time.Duration{
-		"kaliu": {180 * day, 1095 * day}, "baba": {30 * day, 90 * day}, "chatters": {30 * day, 365 * day},
-	},
-	About: "is how long an inactive device stays in its user's device list. The baba profile promises to keep such data for at most 90 " +
-		"days."})
 
 const day = 24 * time.Hour
 

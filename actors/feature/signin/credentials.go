@@ -47,9 +47,9 @@ func list(v *entity.View, _ *pb.ListCredentialsRequest) (*pb.ListCredentialsResp
 			resp.TrustedAt = d.TrustedAt
 		}
 		if mayReviewDevice(v, d) {
-			resp.Unusual = append(resp.Unusual, &pb.UnusualSignIn{DeviceId: key.Device, Entry: d.Unusual})
+			resp.Unusual = append(resp.Unusual, &pb.UnusualSignIn{DeviceId: key.Device, Entry: describeWarning(v, key, d.Unusual)})
 		} else if reminded(v, key, d) {
-			resp.Unusual = append(resp.Unusual, &pb.UnusualSignIn{DeviceId: key.Device, Entry: d.Reminder, Reminder: true})
+			resp.Unusual = append(resp.Unusual, &pb.UnusualSignIn{DeviceId: key.Device, Entry: describeWarning(v, key, d.Reminder), Reminder: true})
 		}
 	}
 	return resp, nil

@@ -7,6 +7,7 @@
 //   - login.go decides whether the proofs suffice, and risk.go whether a sign-in is unusual.
 //   - trust.go restricts new devices; reminders.go and unrecognized_devices.go review them.
 //   - credentials.go and numbers.go change credentials and the phone number.
+//   - retention.go deletes old sign-in details of devices that are still in use.
 //   - reset.go resets a lost second password.
 //   - anchor.go and reclaim.go let the owner recover a hijacked account, and restore.go lets staff do so.
 package signin
@@ -43,6 +44,7 @@ var Feature = entity.Feature{Name: "signin", Parts: []entity.Part{
 	entity.Command(recognize),
 	entity.Command(remind),
 	entity.After(revokeTrustOnSignOut),
+	entity.OnSweep(user.DeviceTTL, pb.Kind_USER, expireSignIns),
 	entity.Before(beforeDeleteAccount),
 	entity.Query(checkRequesterIdentity),
 	entity.Before(beforeSignOutDevice),
