@@ -27,6 +27,12 @@ var messageRequests = policy.NewBool("message_requests", true, policy.Setting[bo
 	Profiles: map[string]bool{"easemob": false},
 	About:    "makes a stranger's first message a request, unless the recipient allows everyone. Turning it off affects only new accounts."})
 
+// GenderAndInterests reports whether users can enter their gender and interests.
+var GenderAndInterests = policy.NewBool("gender_and_interests", true, policy.Setting[bool]{
+	Profiles: map[string]bool{"chatters": false},
+	About: "lets users add a gender to their profile, list their interests, and filter people nearby by both. Turning it off hides " +
+		"the stored values."})
+
 var foundByNumber = policy.NewBool("found_by_number", false, policy.Setting[bool]{
 	About: "lets anyone find a user by phone number, unless the user restricts it. If false, only the user's contacts can, which prevents enumeration. Turning it on affects only new accounts."})
 

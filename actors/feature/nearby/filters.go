@@ -24,6 +24,8 @@ func setFilters(tx *entity.Tx, req *pb.SetNearbyFiltersRequest) (*pb.SetNearbyFi
 		return nil, err
 	case !slices.Contains([]uint32{0, 2, 5, 10, 25}, f.MaxKm):
 		return nil, entity.ErrFieldInvalid.With("filters.max_km", "must be 0, 2, 5, 10 or 25")
+	case len(f.Genders) > 0 && !user.GenderAndInterests.Of(tx):
+		return nil, entity.ErrFieldInvalid.With("filters.genders", "is turned off for this app")
 	case len(common(f.Genders, genders)) < len(f.Genders):
 		return nil, entity.ErrFieldInvalid.With("filters.genders", `can contain only "woman", "man" and "non-binary"`)
 	}
@@ -47,8 +49,17 @@ func getFilters(v *entity.View, _ *pb.GetNearbyFiltersRequest) (*pb.GetNearbyFil
 	if err := user.RequireSelf(v); err != nil {
 		return nil, err
 	}
-	f, _ := filters.Get(v)
-	return &pb.GetNearbyFiltersResponse{Filters: f.CloneVT()}, nil
+	f, _ := activeFilters(v)
+	return &pb.GetNearbyFiltersResponse{Filters: f}, nil
+}
+
+// activeFilters returns a copy of the user's filters, without those that the tenant has turned off.
+func activeFilters(v entity.Viewer) (*pb.NearbyFilters, bool) {
+	f, ok := filters.Get(v)
+	if f = f.CloneVT(); ok && !user.GenderAndInterests.Of(v) {
+		f.Genders = nil
+	}
+	return f, ok
 }
 
 // filter removes the results that do not match f. It uses only the unfiltered results and the cards that

@@ -94,7 +94,7 @@ func find(v *entity.View, req *pb.FindNearbyRequest) (*pb.FindNearbyResponse, er
 	}
 	end := min(int(skip)+limit, most)
 	s.want = end + 1
-	f, filtered := filters.Get(v)
+	f, filtered := activeFilters(v)
 	if filtered || len(s.tags) > 0 { // Filtering and ranking by interests need the full list for every page.
 		s.want = most
 	}

@@ -27,7 +27,7 @@ var (
 	maxAdded = policy.NewInt("interests_per_day", 2*maxTags, policy.Setting[int]{Unit: "tags", Min: maxTags, Max: 1000,
 		About: "limits the interests that a user can add per day, which limits attempts to guess other users' interests."})
 
-	interestsPurpose = policy.NewPurpose("interests", 1, "to show you and people nearby which interests you share", enabled)
+	interestsPurpose = policy.NewPurpose("interests", 1, "to show you and people nearby which interests you share", enabled, user.GenderAndInterests)
 
 	interests = entity.OneRow[pb.OwnInterests]()
 	added     = entity.OneRow[pb.InterestQuota]()
@@ -39,6 +39,9 @@ func setInterests(tx *entity.Tx, req *pb.SetInterestsRequest) (*pb.SetInterestsR
 	}
 	if err := requireAdult(tx); len(req.Tags) > 0 && err != nil {
 		return nil, err
+	}
+	if len(req.Tags) > 0 && !user.GenderAndInterests.Of(tx) {
+		return nil, entity.ErrFieldInvalid.With("tags", "is turned off for this app")
 	}
 	if len(req.Tags) > 0 && !user.Consented(tx, interestsPurpose) {
 		return nil, errInterestsConsentRequired
@@ -136,7 +139,7 @@ func getInterests(v *entity.View, _ *pb.GetInterestsRequest) (*pb.GetInterestsRe
 
 // matched returns the user's tags, or nil if matching is off. The caller must not modify the slice.
 func matched(v *entity.View) []string {
-	if row, ok := interests.Get(v); ok && !row.Paused && user.Consented(v, interestsPurpose) {
+	if row, ok := interests.Get(v); ok && !row.Paused && user.GenderAndInterests.Of(v) && user.Consented(v, interestsPurpose) {
 		return row.Interests
 	}
 	return nil

@@ -110,7 +110,10 @@ func show(v *entity.View, userID string, decide func(pb.PrivacyAction) user.Deci
 		return said
 	}
 	card.Avatar, card.Bio = shown(p.GetAvatar(), pb.PrivacyAction_SEE_PROFILE), shown(p.GetBio(), pb.PrivacyAction_SEE_BIO)
-	card.Gender, card.PhoneNumber = shown(p.GetGender(), pb.PrivacyAction_SEE_GENDER), shown(p.GetPhoneNumber(), pb.PrivacyAction_SEE_NUMBER)
+	card.PhoneNumber = shown(p.GetPhoneNumber(), pb.PrivacyAction_SEE_NUMBER)
+	if user.GenderAndInterests.Of(v) {
+		card.Gender = shown(p.GetGender(), pb.PrivacyAction_SEE_GENDER)
+	}
 	if follows, ok := user.FollowCounts.Get(v); ok && decide(pb.PrivacyAction_SEE_FOLLOWS).Allowed {
 		card.Followers, card.Followed = follows.GetFollowers(), follows.GetFollowed()
 	}

@@ -12,6 +12,9 @@ func get(v *entity.View, _ *pb.GetPrivacyRequest) (*pb.GetPrivacyResponse, error
 	}
 	resp := &pb.GetPrivacyResponse{}
 	for act := pb.PrivacyAction_PRIVACY_ACTION_UNSPECIFIED + 1; valid(act); act++ {
+		if act == pb.PrivacyAction_SEE_GENDER && !user.GenderAndInterests.Of(v) {
+			continue
+		}
 		rule, _ := user.Rules.Get(v, pb.PrivacyRuleKey{Act: uint32(act)})
 		resp.Settings = append(resp.Settings, &pb.PrivacySetting{
 			Act: act, Audience: user.AudienceOf(v, act), Exceptions: rule.GetExceptions(),

@@ -84,6 +84,12 @@ func changed(v entity.Viewer, req *pb.ChangeProfileRequest) (*pb.Profile, error)
 	if limit := user.Limit(v, maxBioChars); utf8.RuneCountInString(req.GetBio()) > max(limit, utf8.RuneCountInString(p.Bio)) {
 		return nil, errBioTooLong.With(limit)
 	}
+	if !user.GenderAndInterests.Of(v) {
+		if req.GetGender() != "" {
+			return nil, entity.ErrFieldInvalid.With("gender", "is turned off for this app")
+		}
+		p.Gender = ""
+	}
 	for _, set := range []struct{ to, from *string }{
 		{&p.FirstName, req.FirstName}, {&p.LastName, req.LastName}, {&p.Bio, req.Bio}, {&p.Avatar, req.Avatar}, {&p.Gender, req.Gender},
 		{&p.PhoneNumber, req.PhoneNumber},

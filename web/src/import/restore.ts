@@ -64,12 +64,20 @@ export class Importer {
       case 'privacy':
         return privacy.map((rule) => () => this.#command('Privacy.Set', rule));
       case 'profile':
-        return profile ? [() => this.#command('Profiles.Change', profile)] : [];
+        return profile ? [() => this.#importProfile(profile)] : [];
       case 'photo':
         return photo ? [() => this.#importPhoto(photo)] : [];
       case 'posts':
         return posts.map((post) => () => this.#importPost(post));
     }
+  }
+
+  /** importProfile omits the gender if the server does not accept one. */
+  async #importProfile(profile: Request<'Profiles.Change'>) {
+    await this.#command('Profiles.Change', profile).catch((e: KithError) => {
+      if (e.reason !== 'field_invalid' || !profile.gender) throw e;
+      return this.#command('Profiles.Change', { ...profile, gender: undefined });
+    });
   }
 
   async #importPhoto(photo: string) {

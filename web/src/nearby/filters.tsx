@@ -9,7 +9,7 @@ import { userResource } from '../store/resource.ts';
 import { Icon } from '../ui/icons.tsx';
 import { Select, Switch } from '../ui/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
-import { isMatching } from './interests.tsx';
+import { isMatching, offersInterests } from './interests.tsx';
 import { strings } from './strings.ts';
 
 /** The distances that the server accepts, in km. Zero means no limit. */
@@ -81,30 +81,34 @@ function FiltersEditor() {
             set={(km) => set({ max_km: km })}
           />
           <Switch name={strings.withPhoto} on={with_photo} set={(on) => set({ with_photo: on })} />
-          <Switch
-            name={strings.alike}
-            hint={isMatching() ? undefined : strings.needsInterests}
-            on={isMatching() ? with_shared_interests : undefined}
-            set={(on) => set({ with_shared_interests: on })}
-          />
+          {offersInterests() && (
+            <Switch
+              name={strings.alike}
+              hint={isMatching() ? undefined : strings.needsInterests}
+              on={isMatching() ? with_shared_interests : undefined}
+              set={(on) => set({ with_shared_interests: on })}
+            />
+          )}
         </ul>
-        <div class="gender-filter" role="group" aria-label={t.gender}>
-          <b>{t.gender}</b>
-          {Object.entries(t.genders).map(([gender, name]) => {
-            const on = genders.includes(gender);
-            return (
-              <button
-                key={gender}
-                class={on ? 'chip on' : 'chip'}
-                aria-pressed={on}
-                onClick={() => set({ genders: on ? genders.filter((g) => g !== gender) : [...genders, gender] })}
-              >
-                {name}
-              </button>
-            );
-          })}
-          <p class="small soft">{strings.genderFilterSays}</p>
-        </div>
+        {offersInterests() && (
+          <div class="gender-filter" role="group" aria-label={t.gender}>
+            <b>{t.gender}</b>
+            {Object.entries(t.genders).map(([gender, name]) => {
+              const on = genders.includes(gender);
+              return (
+                <button
+                  key={gender}
+                  class={on ? 'chip on' : 'chip'}
+                  aria-pressed={on}
+                  onClick={() => set({ genders: on ? genders.filter((g) => g !== gender) : [...genders, gender] })}
+                >
+                  {name}
+                </button>
+              );
+            })}
+            <p class="small soft">{strings.genderFilterSays}</p>
+          </div>
+        )}
         <p class="small wrong" role="alert">
           {error.value}
         </p>

@@ -15,13 +15,14 @@ import { strings } from './strings.ts';
 const consent = { purpose: 'interests', version: 1 };
 const [maxTags, maxTagChars] = [20, 30]; // These match the server's limits.
 
-const interests = userResource<(GetInterestsResponse & { agreed: boolean }) | undefined>({
+const interests = userResource<(GetInterestsResponse & { agreed: boolean; off?: boolean }) | undefined>({
   key: 'interests',
   first: undefined,
   events: ['InterestsChanged', 'ConsentGiven', 'ConsentWithdrawn'],
   async ask(from) {
     const [own, { consents }] = await Promise.all([from('Interests.Get', {}), from('Consents.List', {})]);
-    return { ...own, agreed: Boolean(consents?.some((c) => c.purpose === consent.purpose && c.given)) };
+    const listed = consents?.find((c) => c.purpose === consent.purpose);
+    return { ...own, agreed: Boolean(listed?.given), off: !listed };
   },
   after: (there, action) =>
     there && action.method === 'Interests.Pause' ? { ...there, paused: action.request.paused } : there,
@@ -30,7 +31,11 @@ const interests = userResource<(GetInterestsResponse & { agreed: boolean }) | un
 /** isMatching reports whether the user has interests and matching is on. */
 export const isMatching = () => Boolean(interests.value?.tags?.length && !interests.value.paused);
 
+/** offersInterests reports whether the tenant has interests. The same policy key controls genders. */
+export const offersInterests = () => !interests.value?.off;
+
 export function Interests() {
+  if (!offersInterests()) return null;
   const { tags, paused } = interests.value ?? {};
   return (
     <p class="folk">

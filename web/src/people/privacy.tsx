@@ -19,6 +19,7 @@ import { friendPolicy, friendPolicyOf } from './friends.ts';
 import { HiddenChats } from './hidden.tsx';
 import { ruleSheet } from './rule.tsx';
 import {
+  asksGender,
   contactActions,
   ruleFor,
   visibilityActions,
@@ -110,6 +111,7 @@ export function Privacy() {
 
 /** applies reports whether the feature that a rule controls is enabled on this server. */
 function applies(act: RuleAction) {
+  if (act === 'SEE_GENDER') return asksGender();
   if (act === 'SEE_LIVE') return ownShares.value.max_seconds;
   if (act === 'CALL' || act === 'CALL_DIRECTLY') return callsEnabled.value;
   if (act === 'SHOW_TO_ASSISTANT')

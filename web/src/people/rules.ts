@@ -47,6 +47,8 @@ export const rules = userResource<Rules>({
 });
 
 export const ruleFor = (act: PrivacyAction) => rules.value.find((r) => r.act === act);
+/** asksGender reports whether profiles have a gender. If not, the server omits its rule. */
+export const asksGender = () => Boolean(ruleFor('SEE_GENDER'));
 export const setAudience = (act: PrivacyAction, audience: Audience) =>
   void rules.does('Privacy.Set', { act, audience }).catch(() => {}); // The outbox reports the error.
 

@@ -7,6 +7,7 @@ import { PersonAvatar } from '../ui/avatar.tsx';
 import { Rows } from '../ui/rows.tsx';
 import { openSheet } from '../ui/sheet.tsx';
 import { OwnPage } from '../people/followers.tsx';
+import { asksGender } from '../people/rules.ts';
 import { outbox, enqueue, lastError } from '../store/outbox.ts';
 import { updatePeople, me, person } from '../store/state.ts';
 import { fetchProfiles } from '../store/sync.ts';
@@ -56,13 +57,15 @@ export function Profile() {
           complete="family-name"
         />
         <Field says={t.bio} value={p.bio} save={(bio) => updateProfile({ bio })} hint={t.bioSays} />
-        <Field
-          says={t.gender}
-          value={genderOf(p.gender ?? '')}
-          save={(written) => updateProfile({ gender: normalizeGender(written) })}
-          hint={t.genderSays}
-          among={genderSuggestions()}
-        />
+        {asksGender() && (
+          <Field
+            says={t.gender}
+            value={genderOf(p.gender ?? '')}
+            save={(written) => updateProfile({ gender: normalizeGender(written) })}
+            hint={t.genderSays}
+            among={genderSuggestions()}
+          />
+        )}
         <Field
           says={t.shownNumber}
           value={p.phone_number}
