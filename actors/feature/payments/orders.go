@@ -26,6 +26,8 @@ const (
 	providerTimeout = 7 * 24 * time.Hour
 	// finishedOrderTTL matches the time for which a bot's updates are queued.
 	finishedOrderTTL = 24 * time.Hour
+	// resultTTL replaces finishedOrderTTL without payment_records. It lets the buyer's app fetch the result.
+	resultTTL = 10 * time.Minute
 
 	// orderHashBytes is the size of the unguessable part of an order ID.
 	orderHashBytes = 6
@@ -67,6 +69,14 @@ func putOrder(tx *entity.Tx, o *pb.StoredOrder) {
 func deleteOrder(tx *entity.Tx, id string) {
 	orders.Delete(tx, pb.StoredOrderKey{Order: id})
 	tx.CancelTimer(entity.Key(id), &pb.CheckOrderRequest{})
+}
+
+// dropJobs deletes the wallet's log, whose events name past orders. Timers repeat any job that is still pending.
+func dropJobs(tx *entity.Tx) {
+	if last := tx.Head().Seq; last > 0 {
+		tx.Drop(1, last)
+		tx.EmitAnonymous(&pb.PaymentJobDue{}) // A log needs a last event.
+	}
 }
 
 // enter stores an order in a new state, and starts the work of that state.
@@ -142,6 +152,10 @@ func timeLeft(v entity.Viewer, o *pb.StoredOrder) time.Duration {
 		timeout = buyerTimeout
 	case pb.Order_CAPTURING, pb.Order_CANCELING:
 		timeout = providerTimeout
+	default:
+		if o.Details == nil && !keepRecords.Of(v) {
+			timeout = resultTTL
+		}
 	}
 	return timeout - age(v, o.ChangedAt)
 }
@@ -165,6 +179,9 @@ func timeOut(tx *entity.Tx, o *pb.StoredOrder) {
 		enter(tx, o, pb.Order_FAILED)
 	default:
 		deleteOrder(tx, o.Order.OrderId)
+		if !keepRecords.Of(tx) {
+			dropJobs(tx)
+		}
 	}
 }
 

@@ -66,5 +66,10 @@ var allowPayments = policy.NewBool("bot_payments", true, policy.Setting[bool]{
 	About: "lets bots accept payments through their owners' Stripe accounts, and lists Stripe as a recipient of data. It has no " +
 		"effect unless bots is on."})
 
+var keepRecords = policy.NewBool("payment_records", true, policy.Setting[bool]{
+	Profiles: map[string]bool{"chatters": false},
+	About: "posts a receipt in the buyer's chat with the bot, and keeps a finished order for a day. If false, there is no receipt, and an " +
+		"order is deleted 10 minutes after it ends, or once the bot has confirmed the payment if that is later."})
+
 // Enabled reports whether a tenant's bots can accept payments.
 func Enabled(p policy.Provider) bool { return user.BotsEnabled.Of(p) && allowPayments.Of(p) }

@@ -87,7 +87,9 @@ func announcePayment(tx *entity.Tx, o *pb.StoredOrder) {
 	if chat.ID != o.ConversationId {
 		tx.Tell(chat, &pb.OpenDirectRequest{UserId: o.BotId})
 	}
-	tx.Tell(chat, &pb.PostReceiptRequest{Receipt: receipt})
+	if keepRecords.Of(tx) {
+		tx.Tell(chat, &pb.PostReceiptRequest{Receipt: receipt})
+	}
 	tx.Tell(chat, &pb.NotifySellerRequest{Bot: tx.Person(o.BotId).Number, OrderId: o.Order.OrderId})
 }
 
@@ -122,6 +124,7 @@ func delivered(tx *entity.Tx, req *pb.OrderDeliveredRequest) (*pb.OrderDelivered
 	if o := loadOrder(tx, req.OrderId); o != nil {
 		clearDetails(o)
 		putOrder(tx, o)
+		scheduleCheck(tx, o)
 	}
 	return &pb.OrderDeliveredResponse{}, nil
 }

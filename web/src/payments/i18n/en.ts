@@ -31,7 +31,7 @@ export const en = {
   awaitingPaymentHint: 'Enter your card on the payment page, then come back here.',
   openPage: 'Open payment page',
   confirming: 'Confirming your payment…',
-  confirmingHint: 'You can close this window. If the payment succeeds, a receipt appears in your chat with the bot.',
+  confirmingHint: 'You can close this window. If the payment succeeds, the bot receives your order.',
   paid: 'Payment successful',
   paidHint: 'For delivery or refunds, contact the seller.',
   done: 'Done',

@@ -30,7 +30,7 @@ export const zh: Strings = {
   awaitingPaymentHint: '请在付款页面填写银行卡，然后返回此处。',
   openPage: '打开付款页面',
   confirming: '正在确认付款…',
-  confirmingHint: '你可以关闭此窗口。付款成功后，收据会出现在你与机器人的聊天中。',
+  confirmingHint: '你可以关闭此窗口。付款成功后，机器人会收到你的订单。',
   paid: '付款成功',
   paidHint: '配送或退款事宜请联系卖家。',
   done: '完成',
