@@ -216,9 +216,7 @@ func (s *Server) do(d *datadriven.TestData) (answer string, err error) {
 		s.tenant = entity.Tenant(n)
 		return "", err
 	case d.Cmd == "sweep":
-		out, failed := s.step("sweep", s.caller(d.CmdArgs[0].Key).Ref(), func(m *entity.Memory) entity.Outcome { return m.Sweep(s.reg, s.env()) })
-		s.tells = append(s.tells, out.Tells...)
-		err = errors.Join(failed, s.deliver(), s.fireTimers())
+		err = s.Sweep(s.caller(d.CmdArgs[0].Key).Ref())
 	case d.Cmd == "inside":
 		s.Occupants = RoomOccupants{}
 		for _, arg := range d.CmdArgs {

@@ -1,11 +1,14 @@
 package sim
 
 import (
+	"errors"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/cockroachdb/datadriven"
 
+	"kith/actors/entity"
 	"kith/actors/policy"
 )
 
@@ -21,6 +24,39 @@ func (s *Server) Do(line, input string) (string, error) {
 
 // Policy returns the policy of all tenants. Changes to it apply to later calls.
 func (s *Server) Policy() *policy.Policy { return s.policy }
+
+// Fork returns an independent server with the same rows, time and policy. s must have a single store.
+func (s *Server) Fork() *Server {
+	fork := NewServer(s.reg)
+	fork.SetPolicy(*s.policy)
+	fork.now, fork.Tamper = s.now, s.Tamper
+	fork.stores[0].rows, fork.stores[0].revision = s.Rows().Clone(), s.stores[0].revision
+	return fork
+}
+
+// Sweep sweeps an entity, as a server does after a policy change.
+func (s *Server) Sweep(ref entity.Ref) error {
+	out, err := s.step("sweep", ref, func(m *entity.Memory) entity.Outcome { return m.Sweep(s.reg, s.env()) })
+	s.tells = append(s.tells, out.Tells...)
+	return errors.Join(err, s.deliver(), s.fireTimers())
+}
+
+// RunUntil advances the clock to end. Unlike Advance, it fires each timer at its own time.
+func (s *Server) RunUntil(end time.Time) error {
+	defer s.print.Reset()
+	for {
+		now := s.now
+		s.now = end
+		d, ok, err := s.due()
+		if err != nil || !ok {
+			return err
+		}
+		s.now = now
+		if err := s.Advance(max(0, time.UnixMilli(d.At).Sub(now))); err != nil {
+			return err
+		}
+	}
+}
 
 // Override applies a setting such as "message_ttl=24h" to p, without validating its range.
 func Override(p *policy.Policy, setting string) error {

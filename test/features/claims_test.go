@@ -18,15 +18,22 @@ import (
 var retentionDays = flag.Int("retention-days", 370, "how many days TestClaims_Retention simulates")
 
 // The simulation checks every day that no row has outlived its retention period, and that none is gone early.
+// Chatting writes only some tables, so the test also follows one row of every table with a TTL until it expires.
 func TestClaims_Retention(t *testing.T) {
 	skipIfShort(t)
 	t.Parallel()
+	rows := collectExpiringRows(t)
 	claimstest.Prove(t, func(t *testing.T, profile, fault string) error {
 		promised, _ := policy.Profile(profile)
 		soak := sim.Soak{Seed: *seed, Policy: promised, Promised: &promised, PerDay: 12, Daily: writeExpiringRows, StatsDays: []int{*retentionDays}}
 		if fault != "" {
 			if err := sim.Override(&soak.Policy, fault); err != nil {
 				t.Fatal(err)
+			}
+		}
+		for _, row := range rows {
+			if err := row.check(t, promised, soak.Policy); err != nil {
+				return err
 			}
 		}
 		stats, _, err := soak.Run(feature.All...)
