@@ -39,7 +39,8 @@ type Claim struct {
 	// Sources maps a profile to a space-separated list of its policy's sentences. A sentence is written as its
 	// section and the first 6 hex digits of its SHA-256, such as "3.4:09af3c".
 	Sources map[string]string
-	// Test names the Go test of a tested claim. If it is empty, the test is the script testdata/ID.txt.
+	// Test names the Go test or the browser test file of a tested claim. If it is empty, the test is the script
+	// testdata/ID.txt.
 	Test string
 	// Faults lists deliberate bugs and changed settings. Each one must make the test fail.
 	Faults []string

@@ -16,11 +16,14 @@ import (
 )
 
 // missingClaims is the number of claims that lack a feature or a proof. Never raise it.
-const missingClaims = 15
+const missingClaims = 0
 
 // policyFiles matches the policies' texts, in the order of profiles. They belong to their authors, so they are
 // outside the repository.
 const policyFiles = "../../../shared/seeds/*.txt"
+
+// browserTests is the Test of the claims about the web client.
+const browserTests = "web/test/claims.test.mjs"
 
 var profiles = []string{"kaliu", "baba", "easemob", "chatters"}
 
@@ -32,8 +35,8 @@ func TestClaims_MissingOnlyFalls(t *testing.T) {
 
 func TestClaims_HaveEvidence(t *testing.T) {
 	var tests []byte
-	for _, dir := range []string{"features", "server"} {
-		text, err := os.ReadFile("../../test/" + dir + "/claims_test.go")
+	for _, file := range []string{"test/features/claims_test.go", "test/server/claims_test.go", "internal/service/signin/claims_test.go", browserTests} {
+		text, err := os.ReadFile("../../" + file)
 		must(t, err)
 		tests = append(tests, text...)
 	}
@@ -46,6 +49,10 @@ func TestClaims_HaveEvidence(t *testing.T) {
 			t.Errorf("%s must have faults if and only if it is tested", c.ID)
 		case c.Status == claims.Missing && c.Note == "":
 			t.Errorf("%s needs a note that says what is missing", c.ID)
+		case c.Test == browserTests:
+			if !strings.Contains(string(tests), "claimTest('"+c.ID+"'") {
+				t.Errorf("%s has no claimTest in %s", c.ID, c.Test)
+			}
 		case c.Test != "" && !regexp.MustCompile(`func `+c.Test+`\(.*\n(\t.*\n)*\tclaimstest.Prove\(`).Match(tests):
 			t.Errorf("%s: %s does not exist, or does not call claimstest.Prove", c.ID, c.Test)
 		}

@@ -24,7 +24,8 @@ var sections = map[claims.Status]string{
 	claims.Operator: "Duties of the operator\n\nSoftware cannot keep these promises for you.",
 	claims.Config:   "Checked on your server\n\n`kith policy check` evaluates these claims.",
 	claims.Test: "Tested\n\nUnless a claim names a test, its test is the script with its name in `internal/claims/testdata`. The fault `drop`\n" +
-		"discards a method's changes, and `keep` prevents the deletion of a table's rows.",
+		"discards a method's changes, `keep` prevents the deletion of a table's rows, `freeze` prevents sweeps from changing them, and `bug`\n" +
+		"adds a hook that misuses data.",
 	claims.None: "No promise\n\nThese sentences require nothing of the server or its operator.",
 }
 
@@ -34,6 +35,9 @@ func TestPage_MatchesClaims(t *testing.T) {
 	introduction, _, _ := strings.Cut(string(got), countsHeading)
 	want := introduction + countsHeading + countsTable()
 	for _, status := range claims.Statuses {
+		if len(withStatus(claims.All(), status)) == 0 {
+			continue
+		}
 		want += "\n## " + sections[status] + "\n\n| Claim | Description | Sections |\n| --- | --- | --- |\n"
 		for _, c := range withStatus(claims.All(), status) {
 			want += claimRow(c)

@@ -12,7 +12,7 @@ func (n *Node) premiumService() service {
 	return service{
 		Open: func() error {
 			n.premium = premium.New(premium.Deps{
-				Registry: n.registry, Tenants: n.Tenants, PublicURL: n.PublicURL, Pool: n.outbound, Log: n.Log,
+				Registry: n.registry, Tenants: n.Tenants, PublicURL: n.PublicURL, Pool: n.outbound, Log: n.Log, Mutant: n.Config.Mutant,
 				Account: func(t *tenancy.Tenant) payment.Account { return n.configOf(t).PremiumAccount(t.Name) },
 			})
 			return nil

@@ -199,6 +199,23 @@ func TestClaims_CardData(t *testing.T) {
 	})
 }
 
+func TestClaims_PremiumBilling(t *testing.T) {
+	beginClaimTest(t)
+	claimstest.Prove(t, func(t *testing.T, profile, fault string) error {
+		const address = "Lindenweg 5"
+		provider, settings := startPremiumProvider(t)
+		s := startWithFault(t, profile, fault, settings...)
+		ann := s.clientFor(t, "ann")
+		must(t, fakepayment.Pay(ann.premiumCheckout()))
+		for _, event := range provider.TakeEvents() {
+			event.Object["customer_details"] = map[string]any{"address": map[string]any{"line1": address}} // As in Stripe's events.
+			must(t, event.Send())
+		}
+		ann.call("Premium.Get", `{}`).Want(t, 200, `"active":true`)
+		return s.checkNotStored(t, fakepayment.TestCard, address)
+	})
+}
+
 const passwordSignIn = `{` + installation + `,"request_id":"%d","sign_up":%t,"cookie":true,"proof":{"name":"gardener","answer":%q}}`
 
 func TestClaims_Passwords(t *testing.T) {
@@ -242,7 +259,7 @@ func TestPolicyCheck_ReportsBrokenClaims(t *testing.T) {
 		"kaliu":    {"failed config tls", "failed config region-china", "failed config review-rules", "ok config encryption-at-rest", "ok config deadlines", "!failed test"},
 		"baba":     {"failed test encrypted-directs", "Restore encrypt_directs=true", "failed config transfers", "failed config contact", "breaks some claims"},
 		"easemob":  {"failed config backups", "failed config email", "failed config terms", "skipped operator no-sale"},
-		"chatters": {"failed config split-key", "failed config phone-sign-in", "warning missing", "Claims of chatters:"},
+		"chatters": {"failed config split-key", "failed config phone-sign-in", "!warning missing", "Claims of chatters:"},
 	} {
 		wantContains(t, tenant, s.checkPolicy(tenant), want...)
 	}

@@ -21,6 +21,7 @@ import './encryption.test.mjs';
 import './sdk-encryption.test.mjs';
 import './encryption-screens.test.mjs';
 import './calls-verification.test.mjs';
+import './claims.test.mjs';
 import './location.test.mjs';
 import './map.test.mjs';
 import './tribes.test.mjs';

@@ -19,6 +19,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/invoke"
+	"kith/actors/mutant"
 	"kith/actors/pb"
 	"kith/actors/tenancy"
 	"kith/gateway/httpapi"
@@ -49,6 +50,8 @@ type Deps struct {
 	PublicURL func(tenant string) string
 	Pool      *outbound.Pool
 	Log       *slog.Logger
+	// Mutant activates a deliberate bug in tests.
+	Mutant mutant.Switch
 }
 
 // Service implements the gateway methods of Premium, the provider's webhook and the journal consumer
@@ -119,7 +122,11 @@ func (s *Service) serveWebhook(x *httpapi.Exchange) *httpapi.Problem {
 		if err != nil {
 			return nil // The account can also sell other products.
 		}
-		_, err = op.refresh(user)
+		current, err := op.refresh(user)
+		if s.Mutant.Is("billing-event-stored") && current.billing != nil {
+			current.billing.Plan = string(x.Body)
+			_, err = op.store(user, current.version, current.billing)
+		}
 		return err
 	})
 	if err != nil {
