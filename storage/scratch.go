@@ -35,8 +35,8 @@ const scratchShare = 8
 // OpenScratch opens the store in cfg.Dir, replacing it with an empty store if it is unusable. from is the
 // store that its rows are derived from, and whose keyring it shares.
 func OpenScratch(cfg Config, from *DB) (*Scratch, error) {
-	const leastMemTable = 1 << 20
-	cfg.CacheBytes, cfg.MemTableBytes = from.cfg.CacheBytes/scratchShare, max(leastMemTable, from.cfg.MemTableBytes/scratchShare)
+	const minMemTableBytes = 1 << 20
+	cfg.CacheBytes, cfg.MemTableBytes = from.cfg.CacheBytes/scratchShare, max(minMemTableBytes, from.cfg.MemTableBytes/scratchShare)
 	cfg.scratch, cfg.Keys = true, from.cfg.Keys
 	cfg.setDefaults()
 	s := &Scratch{cfg: cfg, from: from, endPurge: func() {}}

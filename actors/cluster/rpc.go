@@ -232,7 +232,7 @@ func (a *leaderRPCs) register(n *Node) {
 	a.replay = AtEachLeader(n, "replay", func(h *host.Host, _ struct{}) (int, error) { return h.ReplayDeadLetters() })
 	a.clock = AtEachLeader(n, "clock", func(h *host.Host, _ struct{}) (time.Duration, error) { return h.AcceptClock(), nil })
 	a.budgetUsage = AtEachLeader(n, "budgets", func(h *host.Host, t entity.Tenant) ([]host.BudgetUsage, error) { return h.BudgetUsage(t), nil })
-	a.pendingEvents = AtEachLeader(n, "owed", func(h *host.Host, q pendingEventsRequest) ([]entity.JournalEntry, error) {
+	a.pendingEvents = AtEachLeader(n, "pending events", func(h *host.Host, q pendingEventsRequest) ([]entity.JournalEntry, error) {
 		return h.PendingEvents(q.Consumer, q.Tenant, q.Hurry), nil
 	})
 }

@@ -15,9 +15,8 @@ const (
 
 // Descriptions of the id formats, for error messages.
 const (
-	UserIDRule    = "a user id must be 1 to 64 bytes of printable UTF-8, without spaces or colons"
-	DeviceRule    = "a device id must be 1 to 64 bytes of printable UTF-8, without spaces"
-	RequestIDRule = "a request id must be at most 64 bytes of UTF-8, without NUL characters"
+	UserIDRule = "a user id must be 1 to 64 bytes of printable UTF-8, without spaces or colons"
+	DeviceRule = "a device id must be 1 to 64 bytes of printable UTF-8, without spaces"
 )
 
 // ValidUserID reports whether id satisfies UserIDRule. Colons are reserved as separators in channel names,
@@ -34,7 +33,7 @@ func ValidDevice(id string) bool {
 // DeviceName returns a device's display name, or "" if model and os are both empty.
 func DeviceName(model, os string) string { return strings.Trim(model+", "+os, ", ") }
 
-// ValidRequestID reports whether id satisfies RequestIDRule. An empty id is valid, but such a request is
+// ValidRequestID reports whether id is at most 64 bytes of UTF-8 without NUL. An empty id is valid, but such a request is
 // not safe to retry.
 func ValidRequestID(id string) bool {
 	return len(id) <= MaxRequestIDBytes && utf8.ValidString(id) && strings.IndexByte(id, 0) < 0

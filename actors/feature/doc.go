@@ -355,6 +355,7 @@
 //	test/clients/transports_test.go     a row in `trials` for each method with a conversation_id
 //	test/features/polls_test.go         tests that a script cannot express
 //	docs/, CHANGELOG.md                 its guide, and a changelog entry
+//	sdk/, web/dist                      generated files; run make generate and make web
 //
 // Depending on what it does, it also changes:
 //

@@ -1035,6 +1035,7 @@ type BotQueue struct {
 	Pending        uint32   `protobuf:"varint,3,opt,name=pending,proto3" json:"pending,omitempty"`                   // The number of BotUpdate rows.
 	Allowed        []string `protobuf:"bytes,4,rep,name=allowed,proto3" json:"allowed,omitempty"`                    // See BotUpdateTypes.
 	TimerSet       bool     `protobuf:"varint,5,opt,name=timer_set,json=timerSet,proto3" json:"timer_set,omitempty"` // Whether Maintain is scheduled.
+	Incarnation    uint64   `protobuf:"fixed64,6,opt,name=incarnation,proto3" json:"incarnation,omitempty"`          // The incarnation of the store that assigned last_id.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1102,6 +1103,13 @@ func (x *BotQueue) GetTimerSet() bool {
 		return x.TimerSet
 	}
 	return false
+}
+
+func (x *BotQueue) GetIncarnation() uint64 {
+	if x != nil {
+		return x.Incarnation
+	}
+	return 0
 }
 
 // BotWebhook is the endpoint that receives a bot's updates.
@@ -1378,13 +1386,14 @@ const file_actors_feature_botupdates_botupdates_proto_rawDesc = "" +
 	"\apoll_id\x18\x01 \x01(\x04R\x06pollId:\v\x92\xb5\x18\a\b\x99\t\x10\x03\x18\x01\" \n" +
 	"\x11BotWebhookChanged:\v\x92\xb5\x18\a\b\x9a\t\x10\x03\x18\x01\"T\n" +
 	"\x19BotPaymentUpdateConfirmed\x12*\n" +
-	"\x06update\x18\x01 \x01(\v2\x12.kith.v1.BotUpdateR\x06update:\v\x92\xb5\x18\a\b\x9b\t\x10\x03\x18\x01\"\xc9\x01\n" +
+	"\x06update\x18\x01 \x01(\v2\x12.kith.v1.BotUpdateR\x06update:\v\x92\xb5\x18\a\b\x9b\t\x10\x03\x18\x01\"\xeb\x01\n" +
 	"\bBotQueue\x12\x17\n" +
 	"\alast_id\x18\x01 \x01(\x04R\x06lastId\x12'\n" +
 	"\x0fremoved_through\x18\x02 \x01(\x04R\x0eremovedThrough\x12\x18\n" +
 	"\apending\x18\x03 \x01(\rR\apending\x12\x18\n" +
 	"\aallowed\x18\x04 \x03(\tR\aallowed\x12\x1b\n" +
-	"\ttimer_set\x18\x05 \x01(\bR\btimerSet:*\x9a\xb5\x18&\b\x91\b\x1a\x1bto deliver updates to a bot0\x01@\x01X\x01\"\xd9\x01\n" +
+	"\ttimer_set\x18\x05 \x01(\bR\btimerSet\x12 \n" +
+	"\vincarnation\x18\x06 \x01(\x06R\vincarnation:*\x9a\xb5\x18&\b\x91\b\x1a\x1bto deliver updates to a bot0\x01@\x01X\x01\"\xd9\x01\n" +
 	"\n" +
 	"BotWebhook\x12\x10\n" +
 	"\x03url\x18\x01 \x01(\tR\x03url\x12!\n" +

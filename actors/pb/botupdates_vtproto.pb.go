@@ -5,6 +5,7 @@
 package pb
 
 import (
+	binary "encoding/binary"
 	fmt "fmt"
 	protohelpers "github.com/planetscale/vtprotobuf/protohelpers"
 	proto "google.golang.org/protobuf/proto"
@@ -378,6 +379,7 @@ func (m *BotQueue) CloneVT() *BotQueue {
 	r.RemovedThrough = m.RemovedThrough
 	r.Pending = m.Pending
 	r.TimerSet = m.TimerSet
+	r.Incarnation = m.Incarnation
 	if rhs := m.Allowed; rhs != nil {
 		tmpContainer := make([]string, len(rhs))
 		copy(tmpContainer, rhs)
@@ -1320,6 +1322,12 @@ func (m *BotQueue) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.Incarnation != 0 {
+		i -= 8
+		binary.LittleEndian.PutUint64(dAtA[i:], uint64(m.Incarnation))
+		i--
+		dAtA[i] = 0x31
+	}
 	if m.TimerSet {
 		i--
 		if m.TimerSet {
@@ -1869,6 +1877,9 @@ func (m *BotQueue) SizeVT() (n int) {
 	}
 	if m.TimerSet {
 		n += 2
+	}
+	if m.Incarnation != 0 {
+		n += 9
 	}
 	n += len(m.unknownFields)
 	return n
@@ -3766,6 +3777,16 @@ func (m *BotQueue) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.TimerSet = bool(v != 0)
+		case 6:
+			if wireType != 1 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Incarnation", wireType)
+			}
+			m.Incarnation = 0
+			if (iNdEx + 8) > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.Incarnation = uint64(binary.LittleEndian.Uint64(dAtA[iNdEx:]))
+			iNdEx += 8
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -1824,6 +1824,51 @@ func (*HiddenMessage) Descriptor() ([]byte, []int) {
 	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{15}
 }
 
+// An UnsignedPost stores the author of a channel post whose event names none. No method returns it.
+type UnsignedPost struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Author        uint32                 `protobuf:"varint,1,opt,name=author,proto3" json:"author,omitempty"` // A member number.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UnsignedPost) Reset() {
+	*x = UnsignedPost{}
+	mi := &file_actors_conversation_conversation_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UnsignedPost) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UnsignedPost) ProtoMessage() {}
+
+func (x *UnsignedPost) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_conversation_conversation_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UnsignedPost.ProtoReflect.Descriptor instead.
+func (*UnsignedPost) Descriptor() ([]byte, []int) {
+	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *UnsignedPost) GetAuthor() uint32 {
+	if x != nil {
+		return x.Author
+	}
+	return 0
+}
+
 // A HiddenCount contains the number of members who deleted a message for themselves. When all
 // current and former members have deleted a message, it is erased.
 type HiddenCount struct {
@@ -1836,7 +1881,7 @@ type HiddenCount struct {
 
 func (x *HiddenCount) Reset() {
 	*x = HiddenCount{}
-	mi := &file_actors_conversation_conversation_proto_msgTypes[16]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1848,7 +1893,7 @@ func (x *HiddenCount) String() string {
 func (*HiddenCount) ProtoMessage() {}
 
 func (x *HiddenCount) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_conversation_conversation_proto_msgTypes[16]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1861,7 +1906,7 @@ func (x *HiddenCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HiddenCount.ProtoReflect.Descriptor instead.
 func (*HiddenCount) Descriptor() ([]byte, []int) {
-	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{16}
+	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *HiddenCount) GetMembers() uint32 {
@@ -1893,7 +1938,7 @@ type MessageBitmap struct {
 
 func (x *MessageBitmap) Reset() {
 	*x = MessageBitmap{}
-	mi := &file_actors_conversation_conversation_proto_msgTypes[17]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1905,7 +1950,7 @@ func (x *MessageBitmap) String() string {
 func (*MessageBitmap) ProtoMessage() {}
 
 func (x *MessageBitmap) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_conversation_conversation_proto_msgTypes[17]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1918,7 +1963,7 @@ func (x *MessageBitmap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageBitmap.ProtoReflect.Descriptor instead.
 func (*MessageBitmap) Descriptor() ([]byte, []int) {
-	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{17}
+	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *MessageBitmap) GetBits() []byte {
@@ -1939,7 +1984,7 @@ type ExpiryWatermark struct {
 
 func (x *ExpiryWatermark) Reset() {
 	*x = ExpiryWatermark{}
-	mi := &file_actors_conversation_conversation_proto_msgTypes[18]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1951,7 +1996,7 @@ func (x *ExpiryWatermark) String() string {
 func (*ExpiryWatermark) ProtoMessage() {}
 
 func (x *ExpiryWatermark) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_conversation_conversation_proto_msgTypes[18]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1964,7 +2009,7 @@ func (x *ExpiryWatermark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpiryWatermark.ProtoReflect.Descriptor instead.
 func (*ExpiryWatermark) Descriptor() ([]byte, []int) {
-	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{18}
+	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ExpiryWatermark) GetSeq() uint64 {
@@ -1993,7 +2038,7 @@ type RecentlyHidden struct {
 
 func (x *RecentlyHidden) Reset() {
 	*x = RecentlyHidden{}
-	mi := &file_actors_conversation_conversation_proto_msgTypes[19]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2005,7 +2050,7 @@ func (x *RecentlyHidden) String() string {
 func (*RecentlyHidden) ProtoMessage() {}
 
 func (x *RecentlyHidden) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_conversation_conversation_proto_msgTypes[19]
+	mi := &file_actors_conversation_conversation_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2018,7 +2063,7 @@ func (x *RecentlyHidden) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecentlyHidden.ProtoReflect.Descriptor instead.
 func (*RecentlyHidden) Descriptor() ([]byte, []int) {
-	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{19}
+	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *RecentlyHidden) GetRevision() uint64 {
@@ -2230,7 +2275,9 @@ const file_actors_conversation_conversation_proto_rawDesc = "" +
 	"changeInfo\x12\x1f\n" +
 	"\x03pin\x18\x04 \x01(\x0e2\r.kith.v1.RoleR\x03pin\x12/\n" +
 	"\bwithheld\x18\x05 \x03(\x0e2\x13.kith.v1.Right.KindR\bwithheld\"g\n" +
-	"\rHiddenMessage:V\x9a\xb5\x18R\b\x13\x1a)to hide messages you deleted for yourself*\x19conversations/<id>/hidden0\x03@\x01J\x02\x02\x01X\x02\"\xbd\x01\n" +
+	"\rHiddenMessage:V\x9a\xb5\x18R\b\x13\x1a)to hide messages you deleted for yourself*\x19conversations/<id>/hidden0\x03@\x01J\x02\x02\x01X\x02\"y\n" +
+	"\fUnsignedPost\x12\x16\n" +
+	"\x06author\x18\x01 \x01(\rR\x06author:Q\x9a\xb5\x18M\b\x8a\x01\x1a7to delete your unsigned channel posts with your account0\x03@\x01J\x01\x01X\x02j\x06author\"\xbd\x01\n" +
 	"\vHiddenCount\x12\x18\n" +
 	"\amembers\x18\x01 \x01(\rR\amembers\x12\"\n" +
 	"\rerased_by_all\x18\x02 \x01(\bR\verasedByAll:p\x9a\xb5\x18l\b\x15\x1a_to erase messages that every member has deleted, and to avoid attaching deleted text to updates0\x03@\x01J\x01\x01X\x02\"e\n" +
@@ -2278,7 +2325,7 @@ func file_actors_conversation_conversation_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_conversation_conversation_proto_enumTypes = make([]protoimpl.EnumInfo, 7)
-var file_actors_conversation_conversation_proto_msgTypes = make([]protoimpl.MessageInfo, 20)
+var file_actors_conversation_conversation_proto_msgTypes = make([]protoimpl.MessageInfo, 21)
 var file_actors_conversation_conversation_proto_goTypes = []any{
 	(Role)(0),                    // 0: kith.v1.Role
 	(Side)(0),                    // 1: kith.v1.Side
@@ -2303,10 +2350,11 @@ var file_actors_conversation_conversation_proto_goTypes = []any{
 	(*ChatDetails)(nil),          // 20: kith.v1.ChatDetails
 	(*Permissions)(nil),          // 21: kith.v1.Permissions
 	(*HiddenMessage)(nil),        // 22: kith.v1.HiddenMessage
-	(*HiddenCount)(nil),          // 23: kith.v1.HiddenCount
-	(*MessageBitmap)(nil),        // 24: kith.v1.MessageBitmap
-	(*ExpiryWatermark)(nil),      // 25: kith.v1.ExpiryWatermark
-	(*RecentlyHidden)(nil),       // 26: kith.v1.RecentlyHidden
+	(*UnsignedPost)(nil),         // 23: kith.v1.UnsignedPost
+	(*HiddenCount)(nil),          // 24: kith.v1.HiddenCount
+	(*MessageBitmap)(nil),        // 25: kith.v1.MessageBitmap
+	(*ExpiryWatermark)(nil),      // 26: kith.v1.ExpiryWatermark
+	(*RecentlyHidden)(nil),       // 27: kith.v1.RecentlyHidden
 }
 var file_actors_conversation_conversation_proto_depIdxs = []int32{
 	3,  // 0: kith.v1.CustomRole.allows:type_name -> kith.v1.Right.Kind
@@ -2348,7 +2396,7 @@ func file_actors_conversation_conversation_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_conversation_conversation_proto_rawDesc), len(file_actors_conversation_conversation_proto_rawDesc)),
 			NumEnums:      7,
-			NumMessages:   20,
+			NumMessages:   21,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

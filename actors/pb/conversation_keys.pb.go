@@ -105,6 +105,25 @@ func HiddenMessageByMember(member uint32) Prefix[HiddenMessageKey] {
 	return Prefix[HiddenMessageKey](Key(nil).U32(member))
 }
 
+// UnsignedPostKey is the key of a row of UnsignedPost.
+type UnsignedPostKey struct {
+	Seq uint64
+}
+
+// Row identifies the row type of this key. It always returns nil.
+func (UnsignedPostKey) Row() *UnsignedPost { return nil }
+
+// AppendTo appends the encoded key to b.
+func (k UnsignedPostKey) AppendTo(b Key) Key {
+	return b.U64(k.Seq)
+}
+
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
+func (UnsignedPostKey) TakeFrom(b Key) (k UnsignedPostKey, rest Key) {
+	k.Seq, b = b.TakeU64()
+	return k, b
+}
+
 // HiddenCountKey is the key of a row of HiddenCount.
 type HiddenCountKey struct {
 	Seq uint64

@@ -2078,6 +2078,7 @@ type Envelope struct {
 	Body          []byte                 `protobuf:"bytes,1,opt,name=body,proto3" json:"body,omitempty"`
 	Day           int64                  `protobuf:"varint,2,opt,name=day,proto3" json:"day,omitempty"` // The start of the day of its arrival, in Unix milliseconds. An exact time could identify the sender.
 	KeysOnly      bool                   `protobuf:"varint,3,opt,name=keys_only,json=keysOnly,proto3" json:"keys_only,omitempty"`
+	PassOnly      bool                   `protobuf:"varint,4,opt,name=pass_only,json=passOnly,proto3" json:"pass_only,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2129,6 +2130,13 @@ func (x *Envelope) GetDay() int64 {
 func (x *Envelope) GetKeysOnly() bool {
 	if x != nil {
 		return x.KeysOnly
+	}
+	return false
+}
+
+func (x *Envelope) GetPassOnly() bool {
+	if x != nil {
+		return x.PassOnly
 	}
 	return false
 }
@@ -2228,7 +2236,9 @@ type ReadMailboxResponse_Item struct {
 	Body   []byte                 `protobuf:"bytes,2,opt,name=body,proto3" json:"body,omitempty"`
 	// The sender was admitted only as a member of a conversation. Accept keys and repairs from the envelope,
 	// but nothing about secret chats.
-	KeysOnly      bool `protobuf:"varint,3,opt,name=keys_only,json=keysOnly,proto3" json:"keys_only,omitempty"`
+	KeysOnly bool `protobuf:"varint,3,opt,name=keys_only,json=keysOnly,proto3" json:"keys_only,omitempty"`
+	// Only a pass admitted the envelope, so it may continue a secret chat, but must not start one.
+	PassOnly      bool `protobuf:"varint,4,opt,name=pass_only,json=passOnly,proto3" json:"pass_only,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2280,6 +2290,13 @@ func (x *ReadMailboxResponse_Item) GetBody() []byte {
 func (x *ReadMailboxResponse_Item) GetKeysOnly() bool {
 	if x != nil {
 		return x.KeysOnly
+	}
+	return false
+}
+
+func (x *ReadMailboxResponse_Item) GetPassOnly() bool {
+	if x != nil {
+		return x.PassOnly
 	}
 	return false
 }
@@ -2383,16 +2400,17 @@ const file_actors_feature_keys_keys_proto_rawDesc = "" +
 	"\x04full\x18\x02 \x03(\tR\x04full\x12*\n" +
 	"\x11notify_device_ids\x18\x03 \x03(\tR\x0fnotifyDeviceIds\".\n" +
 	"\x12ReadMailboxRequest\x12\x18\n" +
-	"\aaddress\x18\x01 \x01(\tR\aaddress\"\x89\x02\n" +
+	"\aaddress\x18\x01 \x01(\tR\aaddress\"\xa6\x02\n" +
 	"\x13ReadMailboxResponse\x12?\n" +
 	"\tenvelopes\x18\x01 \x03(\v2!.kith.v1.ReadMailboxResponse.ItemR\tenvelopes\x12\x12\n" +
 	"\x04more\x18\x02 \x01(\bR\x04more\x12\"\n" +
 	"\rone_time_keys\x18\x03 \x01(\rR\voneTimeKeys\x12(\n" +
-	"\x10has_fallback_key\x18\x04 \x01(\bR\x0ehasFallbackKey\x1aO\n" +
+	"\x10has_fallback_key\x18\x04 \x01(\bR\x0ehasFallbackKey\x1al\n" +
 	"\x04Item\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x12\n" +
 	"\x04body\x18\x02 \x01(\fR\x04body\x12\x1b\n" +
-	"\tkeys_only\x18\x03 \x01(\bR\bkeysOnly\"M\n" +
+	"\tkeys_only\x18\x03 \x01(\bR\bkeysOnly\x12\x1b\n" +
+	"\tpass_only\x18\x04 \x01(\bR\bpassOnly\"M\n" +
 	"\x11AckMailboxRequest\x12\x1e\n" +
 	"\aaddress\x18\x01 \x01(\tB\x04\xb8\xb5\x18\x04R\aaddress\x12\x18\n" +
 	"\athrough\x18\x02 \x01(\x04R\athrough\"\x14\n" +
@@ -2429,11 +2447,12 @@ const file_actors_feature_keys_keys_proto_rawDesc = "" +
 	"\fMailboxState\x12\x12\n" +
 	"\x04last\x18\x01 \x01(\x04R\x04last\x12\x14\n" +
 	"\x05acked\x18\x02 \x01(\x04R\x05acked\x12\x14\n" +
-	"\x05bytes\x18\x03 \x01(\x04R\x05bytes:H\x9a\xb5\x18D\b\xc3\x06\x1a-to deliver encrypted messages to your devices0\x01@\x01J\x01\bR\aaddressX\x01\"\xa0\x01\n" +
+	"\x05bytes\x18\x03 \x01(\x04R\x05bytes:H\x9a\xb5\x18D\b\xc3\x06\x1a-to deliver encrypted messages to your devices0\x01@\x01J\x01\bR\aaddressX\x01\"\xbd\x01\n" +
 	"\bEnvelope\x12\x12\n" +
 	"\x04body\x18\x01 \x01(\fR\x04body\x12\x10\n" +
 	"\x03day\x18\x02 \x01(\x03R\x03day\x12\x1b\n" +
-	"\tkeys_only\x18\x03 \x01(\bR\bkeysOnly:Q\x9a\xb5\x18M\b\xc4\x06\x1a-to deliver encrypted messages to your devices0\x01@\x01J\x02\b\x06R\aaddressR\x06numberX\x01\"T\n" +
+	"\tkeys_only\x18\x03 \x01(\bR\bkeysOnly\x12\x1b\n" +
+	"\tpass_only\x18\x04 \x01(\bR\bpassOnly:Q\x9a\xb5\x18M\b\xc4\x06\x1a-to deliver encrypted messages to your devices0\x01@\x01J\x02\b\x06R\aaddressR\x06numberX\x01\"T\n" +
 	"\x0fEncryptedDialog:A\x9a\xb5\x18=\b\xc5\x06\x1a/to let others encrypt messages for your devices0\x01@\x01J\x01\x04X\x012\xf4\x05\n" +
 	"\x04Keys\x12L\n" +
 	"\x06Status\x12\x19.kith.v1.KeyStatusRequest\x1a\x1a.kith.v1.KeyStatusResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12R\n" +

@@ -104,3 +104,5 @@ tabs();
 one('#find').oninput = find;
 one('#contents').scrollTop = (one('#contents [aria-current]')?.offsetTop ?? 0) - innerHeight / 2;
 if (one('#try')) trial(one('#try'));
+
+for (const cell of document.querySelectorAll('th:nth-child(5)')) cell.closest('table').tabIndex = 0; // Wide tables scroll.

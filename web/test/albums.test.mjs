@@ -61,7 +61,7 @@ browserTest(
     await button(cat, 'Send request').click();
     await until(2, () => prints(cat).count());
     await bob.page.getByText('It’s hidden until a moderator decides').waitFor();
-    await fixture.screenshot(bob, 'albums-plea');
+    await fixture.screenshot(bob, 'albums-removal-request');
     await button(bob, 'Remove').click();
     await bob.page.getByText('It’s hidden until a moderator decides').waitFor({ state: 'detached' });
 

@@ -88,6 +88,44 @@ browserTest(
   },
 );
 
+browserTest('encryption screens: secret chats obey the privacy settings', async (fixture) => {
+  const [ann, bob] = await twoUsers(fixture);
+  const direct = await fixture.direct(ann, bob);
+  await bob.call('Receipts.SetSharing', { on: false });
+  let pass; // Ann's client is modified to attach Bob's pass to every envelope.
+  await ann.context.route(/Mailbox.Send/, (route) => {
+    const postData = route.request().postDataJSON();
+    for (const envelope of postData.envelopes) envelope.pass = pass ??= envelope.pass;
+    return route.continue({ postData });
+  });
+  const startsChat = async () => {
+    await ann.chats.locator(`[href="#/c/${direct}"]`).click();
+    await ann.page.locator(`header [href="#/c/${direct}/details"]`).waitFor();
+    await choosesInChatMenu(ann, 'Start secret chat');
+    if (pass) await confirms(ann, 'Start');
+    await ann.page.getByText('Stored on only two devices').waitFor();
+  };
+  const exchange = async (text) => {
+    await ann.writes(text);
+    await bob.sees(text);
+    await bob.writes(`re: ${text}`);
+    await ann.sees(`re: ${text}`);
+  };
+  await startsChat();
+  await bob.row('Secret chat').click();
+  await exchange('first');
+  
+
+  await bob.call('Privacy.Set', { act: 'SEND_MESSAGE', audience: 'NOBODY' });
+  await startsChat();
+  await ann.row('re: first').click();
+  await ann.sees('first');
+  for (const text of ['second', 'third', 'fourth']) await exchange(text); // An invitation takes fewer round trips.
+  assert.ok(pass);
+  const receipts = await ann.log.getByText('read', { exact: true }).count();
+  assert.deepEqual({ chats: await bob.row('Secret chat').count(), receipts }, { chats: 1, receipts: 0 });
+});
+
 browserTest(
   'encryption screens: an encrypted group carries an album without metadata, a video and files',
   async (fixture) => {

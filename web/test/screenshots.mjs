@@ -759,7 +759,7 @@ const screens = ({
     'files-avatar': [
       '#/settings/profile',
       async (page) => {
-        await page.locator('.picture .button').click();
+        await page.locator('.profile-photo .button').click();
         await choose(page, samples[0], () => page.locator('dialog .pad .button').click());
       },
     ],
@@ -944,7 +944,7 @@ const screens = ({
       },
     ],
     'tribes-albums-posts': [`#/t/${tribe}`, (page) => page.locator('.album .gallery [src^=blob]').first().waitFor()],
-    'tribes-albums-one': [`#/t/${tribe}/${album}`, (page) => page.locator('.plea').waitFor()],
+    'tribes-albums-one': [`#/t/${tribe}/${album}`, (page) => page.locator('.removal-request').waitFor()],
     'tribes-albums-viewer': [`#/t/${tribe}/${album}`, (page) => page.locator('.one-post .prints .tile').nth(1).click()],
     ...Object.fromEntries(
       Object.entries({ tribe, album: `${tribe}/${album}`, events: events.tribe, missing: 1 }).map(([name, path]) => [

@@ -1459,7 +1459,9 @@ type ReadMailboxResponse_Item struct {
 	Body   []byte `protobuf:"bytes,2,opt,name=body,proto3" json:"body,omitempty"`
 	// The sender was admitted only as a member of a conversation. Accept keys and repairs from the envelope,
 	// but nothing about secret chats.
-	KeysOnly      bool `protobuf:"varint,3,opt,name=keys_only,json=keysOnly,proto3" json:"keys_only,omitempty"`
+	KeysOnly bool `protobuf:"varint,3,opt,name=keys_only,json=keysOnly,proto3" json:"keys_only,omitempty"`
+	// Only a pass admitted the envelope, so it may continue a secret chat, but must not start one.
+	PassOnly      bool `protobuf:"varint,4,opt,name=pass_only,json=passOnly,proto3" json:"pass_only,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1511,6 +1513,13 @@ func (x *ReadMailboxResponse_Item) GetBody() []byte {
 func (x *ReadMailboxResponse_Item) GetKeysOnly() bool {
 	if x != nil {
 		return x.KeysOnly
+	}
+	return false
+}
+
+func (x *ReadMailboxResponse_Item) GetPassOnly() bool {
+	if x != nil {
+		return x.PassOnly
 	}
 	return false
 }
@@ -1591,16 +1600,17 @@ const file_kith_api_v1_keys_proto_rawDesc = "" +
 	"\amissing\x18\x01 \x03(\v2\x1a.kith.api.v1.DeviceAddressR\amissing\x12.\n" +
 	"\x04full\x18\x02 \x03(\v2\x1a.kith.api.v1.DeviceAddressR\x04full\".\n" +
 	"\x12ReadMailboxRequest\x12\x18\n" +
-	"\aaddress\x18\x01 \x01(\tR\aaddress\"\x8d\x02\n" +
+	"\aaddress\x18\x01 \x01(\tR\aaddress\"\xaa\x02\n" +
 	"\x13ReadMailboxResponse\x12C\n" +
 	"\tenvelopes\x18\x01 \x03(\v2%.kith.api.v1.ReadMailboxResponse.ItemR\tenvelopes\x12\x12\n" +
 	"\x04more\x18\x02 \x01(\bR\x04more\x12\"\n" +
 	"\rone_time_keys\x18\x03 \x01(\rR\voneTimeKeys\x12(\n" +
-	"\x10has_fallback_key\x18\x04 \x01(\bR\x0ehasFallbackKey\x1aO\n" +
+	"\x10has_fallback_key\x18\x04 \x01(\bR\x0ehasFallbackKey\x1al\n" +
 	"\x04Item\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x12\n" +
 	"\x04body\x18\x02 \x01(\fR\x04body\x12\x1b\n" +
-	"\tkeys_only\x18\x03 \x01(\bR\bkeysOnly\"G\n" +
+	"\tkeys_only\x18\x03 \x01(\bR\bkeysOnly\x12\x1b\n" +
+	"\tpass_only\x18\x04 \x01(\bR\bpassOnly\"G\n" +
 	"\x11AckMailboxRequest\x12\x18\n" +
 	"\aaddress\x18\x01 \x01(\tR\aaddress\x12\x18\n" +
 	"\athrough\x18\x02 \x01(\x04R\athrough\"\x14\n" +

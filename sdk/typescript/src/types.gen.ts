@@ -10231,6 +10231,8 @@ export interface ReadMailboxResponseItem {
    * but nothing about secret chats.
    */
   keys_only?: boolean;
+  /** Only a pass admitted the envelope, so it may continue a secret chat, but must not start one. */
+  pass_only?: boolean;
 }
 
 export interface ReadMailboxResponse {

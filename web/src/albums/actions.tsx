@@ -195,7 +195,7 @@ function ItemActions({ album, of }: { album: Album; of: AlbumItemView }) {
       lastError.value = strings.removalSent;
     }, withoutToast);
   return (
-    <p class="acts deeds">
+    <p class="acts photo-actions">
       {of.by === me.value &&
         action('write', strings.caption, () =>
           promptText({

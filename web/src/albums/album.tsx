@@ -137,7 +137,7 @@ function RemovalRequests({ album }: { album: Album }) {
   return (
     <>
       {useItems(album, true).list?.items.map((one) => (
-        <div key={one.id} class="notice warn plea" role="group" aria-label={strings.removalRequests(1)}>
+        <div key={one.id} class="notice warn removal-request" role="group" aria-label={strings.removalRequests(1)}>
           <Thumbnail album={album} of={one} />
           <p>{strings.hiddenForReview}</p>
           <p class="acts">

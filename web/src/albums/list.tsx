@@ -75,7 +75,7 @@ export function Albums({ conversation, rights }: { conversation: number; rights:
 }
 
 const AlbumGrid = ({ albums }: { albums: Album[] }) => (
-  <ul class="shelf">
+  <ul class="album-grid">
     {albums.map((album) => (
       <AlbumCard key={album.seq} album={album} />
     ))}
@@ -115,7 +115,7 @@ export function LatestImages({ conversation }: { conversation: number }) {
     .sort((a, b) => b.of.at! - a.of.at!);
   if (!all.length) return null;
   return (
-    <section class="latest-pictures" aria-label={strings.albums}>
+    <section class="latest-albums" aria-label={strings.albums}>
       <header>
         <h2>{strings.albums}</h2>
         <a class="further" href={toTribe(conversation, 'albums')}>

@@ -83,7 +83,7 @@ function Attendees({ g: first, renew }: MeetupState) {
   if (refused.value || state.value === 'REMOVED_BY_ORGANISER') states.push('REMOVED_BY_ORGANISER');
   return (
     <Sheet title={g.organises ? strings.guestList : strings.whoComes}>
-      <div class="door">
+      <div class="check-in">
         <p class="small soft" dir="auto">
           {joinWithDots(g.title, formatStart(g.starts_at!), g.arrived && strings.arrived(g.arrived))}
         </p>

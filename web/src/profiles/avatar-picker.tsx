@@ -52,7 +52,7 @@ export function AvatarPicker() {
           {t.uploadPhoto}
         </button>
       </p>
-      <div class="pictures scroll">
+      <div class="avatar-grid scroll">
         <button aria-pressed={!now.avatar} aria-label={t.noImage} onClick={() => choose('')}>
           <Avatar id={me.value} name={nameOf(now)} size={64} />
         </button>

@@ -34,7 +34,7 @@ export function Profile() {
   }, [connected.value]);
   return (
     <>
-      <div class="picture">
+      <div class="profile-photo">
         <PersonAvatar id={me.value} size={88} />
         <button class="button" onClick={() => openSheet(AvatarPicker)}>
           {t.changeAvatar}

@@ -130,7 +130,7 @@ export class Engine implements EngineApi {
     for (const chat of ctx.chats.values()) if (chat.secret) ctx.changes.chats.add(chat.id);
   }
 
-#resume(chat: Chat) {
+  #resume(chat: Chat) {
     if (isSecretChat(chat)) scheduleDelivery(this.#ctx, chat);
     else scheduleRepair(this.#ctx, chat);
     if (this.#ctx.blocks.has(chat.id)) this.#rosterChanged(chat);
@@ -157,7 +157,7 @@ export class Engine implements EngineApi {
       ctx.jobs.schedule('identity', () => this.#checkIdentity());
     } else if (event.type === 'SharingChanged') {
       ctx.schedule('receipts', () => this.#checkReceipts());
-} else if (event.type === 'RosterChanged') {
+    } else if (event.type === 'RosterChanged') {
       if (chat) this.#rosterChanged(chat);
       ctx.jobs.retryNow();
     } else if (event.type === 'MessagesHidden') {

@@ -110,6 +110,12 @@ async function dialogOf(ctx: Context, chat: SecretChat): Promise<DialogItem> {
     joined_at: since,
     settings,
     info: { type: 'DIRECT', encrypted: true },
-    state: { head: chat.cursor, read, unread, peer_read: ctx.sharesReceipts ? peerRead : 0, peer_delivered: peerDelivered },
+    state: {
+      head: chat.cursor,
+      read,
+      unread,
+      peer_read: ctx.sharesReceipts ? peerRead : 0,
+      peer_delivered: peerDelivered,
+    },
   };
 }

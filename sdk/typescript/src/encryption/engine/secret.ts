@@ -174,7 +174,7 @@ export async function receiveSecret(ctx: Context, from: Device, event: OlmConten
   const json = JSON.stringify(event.payload);
   const payload = parsePayload(json);
   if (passOnly && (payload?.type === 'invite' || chat?.secret.state === 'accepting')) return; // A pass starts no chat.
-if (!chat && payload?.type === 'invite' && from.user !== ctx.me) return accept(ctx, from, event.chat, payload.pass);
+  if (!chat && payload?.type === 'invite' && from.user !== ctx.me) return accept(ctx, from, event.chat, payload.pass);
   if (chat?.secret.state === 'inviting' && payload?.type === 'accept') {
     Object.assign(chat.secret, { state: 'open', device: from, pass: payload.pass, attempts: 0 });
     ctx.saveChat(chat);

@@ -1,1 +1,0 @@
-export{t as ShortcutSheet}from"./kDIc_V3D.js";

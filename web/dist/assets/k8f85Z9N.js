@@ -1,0 +1,1 @@
+export{n as openSafetyNumber}from"./kuY1feDL.js";

@@ -1,1 +1,0 @@
-export{t as chooseAndCall}from"./kBE5U8nn.js";

@@ -1,1 +1,0 @@
-export{n as sendCommand}from"./kAmj-5i0.js";

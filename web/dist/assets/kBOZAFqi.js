@@ -1,0 +1,1 @@
+export{o as withReauthentication}from"./kByiIOQA.js";

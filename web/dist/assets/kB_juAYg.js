@@ -1,0 +1,1 @@
+export{t as Person}from"./kBCC0Vw3.js";

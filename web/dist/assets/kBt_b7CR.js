@@ -1,1 +1,0 @@
-import{Ka as e}from"./first-gYx8IfLZ.js";import{n as t,t as n}from"./kCJ5gMG4.js";var r=await n(n=>t(Object.assign({"./i18n/en.ts":()=>e(()=>import(`./kBvid1Su.js`),[]),"./i18n/ru.ts":()=>e(()=>import(`./kBLNjFwY.js`),[]),"./i18n/zh.ts":()=>e(()=>import(`./kD_Y7RGH.js`),[])}),`./i18n/${n}.ts`,3));export{r as t};

@@ -1,1 +1,0 @@
-export{t as NewPoll}from"./kBrMBZt4.js";

@@ -1,1 +1,0 @@
-export{t as MemberTabs}from"./kC_8kHjv.js";

@@ -1,1 +1,0 @@
-export{t as subscribe}from"./kCtd2J7o.js";

@@ -1,0 +1,1 @@
+export{t as inviteSheet}from"./kC83audr.js";

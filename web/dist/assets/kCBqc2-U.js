@@ -1,1 +1,0 @@
-import{Go as e,Qi as t,Vr as n,Zi as r,ia as i}from"./first-gYx8IfLZ.js";import{t as a}from"./kCVywFMM.js";import{n as o}from"./kCKurlqm.js";function s({path:[s,c=``,l]}){let u=i.value&&n.value!==`starting`;return e(()=>{u&&(location.replace(s===`link`?t(`encryption`):r(c)),s===`link`?a(c):o(c,l))},[u,s,c,l]),null}export{s as EncryptionLink};

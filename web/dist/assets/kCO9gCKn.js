@@ -1,0 +1,1 @@
+export{t as strings}from"./kCIiAyK6.js";

@@ -1,0 +1,1 @@
+export{n as sendCommand}from"./k7Nvls3_.js";

@@ -1,0 +1,1 @@
+export{o as position}from"./kC9FeXPp.js";

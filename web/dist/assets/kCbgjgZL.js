@@ -1,0 +1,1 @@
+export{t as EmptyGroup,n as InviteButtons}from"./kB8aU8Yj.js";

@@ -1,0 +1,1 @@
+export{r as askConsent}from"./kCxhI4S3.js";

@@ -1,1 +1,0 @@
-export{t as errorText}from"./kBO3gWRf.js";

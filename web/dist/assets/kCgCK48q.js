@@ -1,0 +1,1 @@
+export{t as MemberTabs}from"./kB-h2w53.js";

@@ -1,0 +1,1 @@
+export{t as EvidenceContent}from"./kCmf2vRD.js";

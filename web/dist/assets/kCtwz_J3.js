@@ -1,0 +1,1 @@
+export{t as ShortcutSheet}from"./kD2u18Fh.js";

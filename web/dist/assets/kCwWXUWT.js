@@ -1,0 +1,1 @@
+export{t as saveMessage}from"./kTYky-2e.js";

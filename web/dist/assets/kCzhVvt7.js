@@ -1,0 +1,1 @@
+export{t as ReminderBanner,n as Reminders}from"./kBAmT5fy.js";

@@ -1,0 +1,1 @@
+export{t as Picker,n as prepare}from"./kCyXIYzh.js";

@@ -1,1 +1,0 @@
-export{o as position}from"./kDYb3092.js";

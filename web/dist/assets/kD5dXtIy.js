@@ -1,0 +1,1 @@
+export{t as errorText}from"./kC7iJKMh.js";

@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kq1LlTKn.js","assets/first-gYx8IfLZ.js","assets/kXKyaHtl.js","assets/first-CX9gUypX.css","assets/kBvWqJOt.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kCJ5gMG4.js";import{Ka as n}from"./first-gYx8IfLZ.js";var r=await t(t=>e(Object.assign({"./i18n/en.ts":()=>n(()=>import(`./kq1LlTKn.js`),__vite__mapDeps([0,1,2,3])),"./i18n/ru.ts":()=>n(()=>import(`./kBvWqJOt.js`),__vite__mapDeps([4,1,2,3])),"./i18n/zh.ts":()=>n(()=>import(`./kByNA_BQ.js`),[])}),`./i18n/${t}.ts`,3));export{r as t};

@@ -1,1 +1,0 @@
-export{t as strings}from"./kB31_DqQ.js";

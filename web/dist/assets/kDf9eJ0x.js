@@ -1,0 +1,1 @@
+export{t as chooseAndCall}from"./kTdX3oDl.js";

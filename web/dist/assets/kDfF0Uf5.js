@@ -1,0 +1,1 @@
+export{t as NewPoll}from"./kCOg3TQA.js";

@@ -1,1 +1,0 @@
-export{t as Person}from"./kDIx51l9.js";

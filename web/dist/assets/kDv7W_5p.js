@@ -1,0 +1,1 @@
+export{t as affectsMessages,n as quoteAuthor,r as quoteText,i as toMessage}from"./kBs2IS0V.js";

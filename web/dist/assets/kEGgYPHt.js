@@ -1,1 +1,0 @@
-export{t as answerCall,r as declineCall,o as hangUpBeforeSignOut}from"./kD91M9LU.js";import"./kCtIspnW.js";

@@ -1,1 +1,0 @@
-import{t as e}from"./kC_8kHjv.js";import{t}from"./kCQkfK0J.js";import{Ki as n,Lr as r}from"./first-gYx8IfLZ.js";var i=({dialog:i})=>r(e,{dialog:i,group:t(i.conversation_id),first:n.value.at===`tribes`?n.value.path[2]:void 0});export{i as TribeMembers};

@@ -1,1 +1,0 @@
-export{t as AcceptTerms,n as Terms}from"./kD4Bjw3V.js";

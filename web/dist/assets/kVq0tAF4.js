@@ -1,0 +1,1 @@
+export{n as ChatPicker,r as Forward}from"./kBd2ib1M.js";

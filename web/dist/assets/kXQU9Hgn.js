@@ -1,0 +1,1 @@
+export{n as openSendMenu,i as showScheduled}from"./kB4-jSNl.js";

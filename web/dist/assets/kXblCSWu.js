@@ -1,1 +1,0 @@
-export{t as saveMessage}from"./kBPKeUs4.js";

@@ -1,1 +1,0 @@
-export{t as EvidenceContent}from"./kD7TWUO9.js";

@@ -1,1 +1,0 @@
-export{n as openSendMenu,i as showScheduled}from"./kCdIzf5E.js";

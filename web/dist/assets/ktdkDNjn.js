@@ -1,0 +1,1 @@
+export{r as fetchFile}from"./kCC7AQTj.js";

@@ -1,1 +1,0 @@
-export{t as ReminderBanner,n as Reminders}from"./kD8kf6EJ.js";

@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/portal-MK-ADiE.js","assets/first-gYx8IfLZ.js","assets/kXKyaHtl.js","assets/first-CX9gUypX.css","assets/kBrhRpmk.js","assets/kC90wSgU.js","assets/kCJ5gMG4.js","assets/kDvYbbgo.js","assets/kD-7taic.js","assets/portal-DsDOgZ2H.css"])))=>i.map(i=>d[i]);
-import{Ka as e}from"./first-gYx8IfLZ.js";var t=()=>e(()=>import(`./portal-MK-ADiE.js`).then(e=>e.startPortal()),__vite__mapDeps([0,1,2,3,4,5,6,7,8,9]));export{t as startPortal};
