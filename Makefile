@@ -9,7 +9,7 @@ MODULE := $(shell sed -n 's/^module //p' go.mod)
 
 # Build, lint and test use the same flags, so that they share Go's build cache. Debug information
 # accounts for a quarter of the build time, so it is omitted unless DEBUG=1.
-NO_DEBUG := -gcflags=$(MODULE)/...=-dwarf=false -ldflags=-w
+NO_DEBUG := -gcflags=$(MODULE)/...=-dwarf=false -ldflags=-s
 export GOFLAGS := $(shell go env GOFLAGS) -trimpath '-toolexec=env GOGC=400' $(if $(filter 1,$(DEBUG)),,$(NO_DEBUG))
 
 # Only tests are compiled with mutants. Vet is off here because `make lint` runs it.
@@ -67,8 +67,8 @@ test-slow: ## run the tests that the last `make test` skipped
 test-all: ## run everything that CI runs: test, then test-slow
 	@$(MAKE) --keep-going test test-slow
 
-nightly: ## run all Go tests under the race detector, long simulations, fuzzing and the soak test
-	@$(MAKE) --keep-going race sim cluster-sim fuzz soak retention broadcast endurance FOR=$(or $(FOR),1h) FUZZTIME=$(or $(FUZZTIME),5m)
+nightly: ## run all browser tests, all Go tests under the race detector, long simulations, fuzzing and the soak test
+	@$(MAKE) --keep-going browsers race sim cluster-sim fuzz soak retention broadcast endurance FOR=$(or $(FOR),1h) FUZZTIME=$(or $(FUZZTIME),5m)
 
 broadcast: ## kill a server while it sends a notice to USERS=100000 users
 	cd test/clients && $(GO_TEST) -v -count 1 -timeout 1h -run TestServiceMessages_SurviveKill . -notice-users $(or $(USERS),100000)

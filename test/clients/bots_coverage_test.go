@@ -11,7 +11,7 @@ import (
 )
 
 // aiogram validates everything that it receives, so this test checks the shape of every result and update.
-func TestBots_AiogramCoversGuide(t *testing.T) {
+func TestBotsInterop_AiogramCoversGuide(t *testing.T) {
 	t.Parallel()
 	command := aiogramCommand(t, "bots/aiogram_coverage.py")
 	b := startBotServer(t).createBot(t)

@@ -65,15 +65,8 @@ func (b *botAccount) run(t *testing.T, command ...string) *logFile {
 
 // aiogramCommand returns the command that runs a script with aiogram. Importing aiogram takes seconds.
 func aiogramCommand(t *testing.T, script string) []string {
-	if testing.Short() {
-		t.Skip("slow")
-	}
-	requirePrograms(t, "python3", "pip3")
-	packages := filepath.Join(repository, "bin/python-packages")
-	if _, err := os.Stat(packages); err != nil {
-		t.Fatal("the Python packages are missing; run: make clients")
-	}
-	return []string{"env", "PYTHONPATH=" + packages, "python3", script}
+	requireInterop(t)
+	return []string{"env", "PYTHONPATH=" + filepath.Join(os.Getenv("INTEROP_CACHE"), "aiogram"), "python3", script}
 }
 
 func (b *botAccount) newUser(t *testing.T, name string) *person {

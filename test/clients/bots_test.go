@@ -25,7 +25,7 @@ func TestBots_Telegraf(t *testing.T) {
 
 func TestBots_GoTelegram(t *testing.T) { testLibrary(t, startGoBot) }
 
-func TestBots_Aiogram(t *testing.T) {
+func TestBotsInterop_Aiogram(t *testing.T) {
 	command := aiogramCommand(t, "bots/aiogram_bot.py")
 	testLibrary(t, func(t *testing.T, b *botAccount) { b.run(t, command...) })
 }

@@ -21,7 +21,7 @@ var (
 	seeds   = flag.Int("seeds", 1, "how many seeds TestCrash runs at least")
 	timeBox = flag.Duration("for", 0, "how long TestCrash tries further seeds")
 	steps   = flag.Int("steps", 4000, "the number of random actions in one simulation")
-	perDay  = flag.Int("perday", 60, "the number of calls per day in TestSoak")
+	perDay  = flag.Int("perday", 0, "run TestSoak with this many calls per day")
 )
 
 // TestCrash runs simulations with consecutive seeds. No delivered data may be lost, duplicated,

@@ -47,7 +47,9 @@ var messageTables = map[string]string{
 // TestSoak simulates four months of a town. When all windows of the policy have passed once,
 // the stored data must no longer grow, except for what people keep.
 func TestSoak(t *testing.T) {
-	skipIfShort(t)
+	if *perDay == 0 {
+		t.Skip("run it with: make soak")
+	}
 	t.Parallel()
 	pol, _ := policy.Profile("kaliu")
 	for name, keep := range map[string]time.Duration{"messages are kept for good": 0, "messages are kept for a day": 24 * time.Hour} {

@@ -114,7 +114,6 @@ browserTest('encryption screens: secret chats obey the privacy settings', async 
   await startsChat();
   await bob.row('Secret chat').click();
   await exchange('first');
-  
 
   await bob.call('Privacy.Set', { act: 'SEND_MESSAGE', audience: 'NOBODY' });
   await startsChat();

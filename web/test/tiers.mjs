@@ -1,4 +1,4 @@
-// Splits the browser tests into the tiers "smoke" and "rest".
+// Splits the browser tests into the tiers "smoke", "rest" and "nightly".
 
 import assert from 'node:assert/strict';
 
@@ -35,6 +35,20 @@ const smokeTests = {
   tribes: 'three people found a tribe',
 };
 
+/** Slow variants of tests that CI runs: other languages and themes, and rare sequences of network failures. */
+const nightlyTests = [
+  /^the first visit loads .* in Chinese$/,
+  /^no screen has a barrier .*(in Chinese|mirrored)$/,
+  /^scrolling up 5,000 messages/,
+  /^the reader keeps their place if the network goes again/,
+  /^unread messages that cannot be fetched stay unread for who has scrolled/,
+  /^what was read without a network in a second tab/,
+  /^after a start without a network, votes/,
+  /^a chat stops at what was missed without a network/,
+  /^an old part .* without a network/,
+  /^without a network, all unread messages/,
+];
+
 /** selectTier returns the tests of a tier, or all tests if no tier is given. */
 export function selectTier(tests, tier) {
   const smoke = Object.values(smokeTests).map((prefix) => {
@@ -43,6 +57,8 @@ export function selectTier(tests, tier) {
     return matches[0];
   });
   if (!tier) return tests;
-  assert.ok(['smoke', 'rest'].includes(tier), `TIER is "${tier}", want "smoke" or "rest"`);
-  return tests.filter((test) => smoke.includes(test) === (tier === 'smoke'));
+  const nightly = tests.filter((test) => nightlyTests.some((pattern) => pattern.test(test.name)));
+  const tiers = { smoke, nightly, rest: tests.filter((test) => !smoke.includes(test) && !nightly.includes(test)) };
+  assert.ok(tiers[tier], `TIER is "${tier}", want "smoke", "rest" or "nightly"`);
+  return tests.filter((test) => tiers[tier].includes(test));
 }
