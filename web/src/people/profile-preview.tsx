@@ -16,7 +16,7 @@ import { blocked } from './blocked.tsx';
 import { Lazy } from '../ui/lazy.tsx';
 import { callsEnabled } from '../calls/entry.ts';
 import { DataExport } from '../legal/data-export.tsx';
-import { rules, type RuleAudience, type RuleAction } from './rules.ts';
+import { asksGender, rules, type RuleAudience, type RuleAction } from './rules.ts';
 import { strings } from './strings.ts';
 
 /** The viewer to simulate: an audience or a specific user. */
@@ -118,6 +118,7 @@ function Card({ seen: { card, decisions }, who }: { seen: PreviewResult; who: st
         : strings.notFor(who);
   const hidden = decisions
     .filter((d) => d.act !== 'SEE_LIVE' && (d.act !== 'SEE_NEARBY' || nearbyEnabled.value))
+    .filter((d) => d.act !== 'SEE_GENDER' || asksGender())
     .filter((d) => callsEnabled.value || (d.act !== 'CALL' && d.act !== 'CALL_DIRECTLY'))
     .filter((d) => !d.allowed && d.act! in strings.acts && d.act !== 'SEND_MESSAGE'); // The button already shows this rule.
   return (
