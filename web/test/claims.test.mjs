@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { browserTest } from './browser-test.mjs';
-import { answersCall, callIsOver, callPair, callStatusIs, callUser, startsCall } from './calls-fixture.mjs';
+import { answersCall, callIsOver, callPair, callScreen, callUser, startsCall } from './calls-fixture.mjs';
 import { attaches, button, choosesInChatMenu, confirms, goes, picksFiles, setsTimer } from './encryption-actions.mjs';
 import { deviceIs, encryptionSettings } from './encryption-fixture.mjs';
 import { until } from './fixture.mjs';
@@ -14,7 +14,7 @@ const claims = readFileSync(new URL('../../internal/claims/claims.toml', import.
 
 /** Each fault is a replacement in the client's minified scripts. */
 const faults = {
-  'call-not-verified': [/\.verification_required/, '.never'],
+  'call-not-verified': [/this\.#[\w$]+\(.mismatch.\)/g, 'void 0'],
   'document-not-encrypted': [/encrypted:[\w$]+(,secret:\{[^}]*bytes:([\w$]+)\.size)/, 'encrypted:$2$1'],
   'cover-ignored': [/body\?\.covered/, 'body?.never'],
   'capture-at-startup': [/^/, 'globalThis.early??=navigator.mediaDevices?.getUserMedia({audio:true});'],
@@ -70,9 +70,13 @@ claimTest('calls-and-passport', encryptionSettings, async (fixture) => {
     });
     await startsCall(ann, 'Voice call');
     await answersCall(bob);
-    await callStatusIs(ann, /failed/);
+    const accepted = () => ann.page.evaluate(() => globalThis.accepted);
+    await until(
+      true,
+      async () => (await accepted()) || (await callScreen(ann).getByText('Verification failed').count()) > 0,
+    );
+    if (await accepted()) return 'the browser accepted another certificate';
     await callIsOver(talk, ann, bob);
-    if (await ann.page.evaluate(() => globalThis.accepted)) return 'the browser accepted another certificate';
   }
 
   async function checkPassport() {
