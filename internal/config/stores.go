@@ -17,6 +17,8 @@ import (
 	"kith/storage/objects"
 )
 
+var errKeyringChanged = errors.New("another process changed the keyring after it was unlocked; try again")
+
 // OpenStore opens the store. It creates a new store only if the data directory has never been used, which
 // it detects by the absence of the erasure list that every start and restore writes.
 func (c Config) OpenStore(log *slog.Logger) (*storage.DB, error) {
@@ -33,6 +35,8 @@ func (c Config) OpenStore(log *slog.Logger) (*storage.DB, error) {
 	})
 	if errors.Is(err, storage.ErrMissing) {
 		err = fmt.Errorf("%w: it was removed, or a restore was interrupted; put it back, run kith restore, or use an empty data directory", err)
+	} else if err != nil && c.Keyring != nil && c.Keyring.IsOutdated() {
+		err = errors.Join(errKeyringChanged, err)
 	}
 	if err != nil {
 		return nil, err
@@ -43,7 +47,7 @@ func (c Config) OpenStore(log *slog.Logger) (*storage.DB, error) {
 		return db, nil
 	}
 	if c.Keyring.IsOutdated() {
-		return nil, errors.Join(errors.New("another process changed the keyring after it was unlocked; try again"), db.Close())
+		return nil, errors.Join(errKeyringChanged, db.Close())
 	}
 	if err := c.Keyring.Repair(); err != nil { // A full disk must not prevent startup.
 		log.Warn("only one copy of the keyring is valid, and repairing the other failed", "error", err)
