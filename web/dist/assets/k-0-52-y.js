@@ -1,0 +1,1 @@
+export{t as view,n as viewOnce,r as viewSlides}from"./kC74ilAl.js";

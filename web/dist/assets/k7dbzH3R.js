@@ -1,0 +1,1 @@
+export{n as cropAvatar}from"./kylypJeK.js";

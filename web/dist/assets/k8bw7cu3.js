@@ -1,0 +1,1 @@
+export{t as GeneratedMessage,n as OpenAnswers,r as Stop}from"./kDHQD-EX.js";

@@ -1,1 +1,0 @@
-export{n as openSafetyNumber}from"./kuY1feDL.js";

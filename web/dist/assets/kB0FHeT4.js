@@ -1,0 +1,1 @@
+export{t as strings}from"./k9HqOVa9.js";

@@ -1,0 +1,1 @@
+export{t as AskAssistant,n as AskForAdvice,r as messageGrant}from"./kBTlIRcK.js";

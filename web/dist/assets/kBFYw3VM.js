@@ -1,0 +1,1 @@
+export{t as errorText}from"./kD7MxEnR.js";

@@ -1,0 +1,1 @@
+export{t as DataRequestRow,n as DataRights,r as DecisionResult}from"./kCfd52Bg.js";

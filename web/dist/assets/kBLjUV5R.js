@@ -1,1 +1,0 @@
-export{t as Help}from"./kDXuOoWl.js";

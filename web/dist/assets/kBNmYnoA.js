@@ -1,1 +1,0 @@
-import{Ka as e}from"./first-CvAvPWz0.js";import{n as t,t as n}from"./kkefKKwW.js";var r=await n(n=>t(Object.assign({"./i18n/en.ts":()=>e(()=>import(`./kBbcg8Aw.js`),[]),"./i18n/ru.ts":()=>e(()=>import(`./kDlkxIDp.js`),[]),"./i18n/zh.ts":()=>e(()=>import(`./kC_tW4hl.js`),[])}),`./i18n/${n}.ts`,3));export{r as t};

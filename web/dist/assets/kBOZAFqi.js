@@ -1,1 +1,0 @@
-export{o as withReauthentication}from"./kByiIOQA.js";

@@ -1,0 +1,1 @@
+export{t as JoinScreen,n as asDialog}from"./kb36mArA.js";

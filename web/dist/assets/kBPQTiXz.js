@@ -1,0 +1,1 @@
+export{t as AddressBook}from"./kCYAgEtl.js";

@@ -1,1 +1,0 @@
-import{t as e}from"./kB-h2w53.js";import{t}from"./kC3vRIoG.js";import{Ki as n,Lr as r}from"./first-CvAvPWz0.js";var i=({dialog:i})=>r(e,{dialog:i,group:t(i.conversation_id),first:n.value.at===`tribes`?n.value.path[2]:void 0});export{i as TribeMembers};

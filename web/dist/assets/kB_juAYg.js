@@ -1,1 +1,0 @@
-export{t as Person}from"./kBCC0Vw3.js";

@@ -1,0 +1,1 @@
+export{t as InlineKeyboard,n as Keyboard}from"./kCdUnNLt.js";

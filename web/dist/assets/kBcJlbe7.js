@@ -1,0 +1,1 @@
+export{t as Alert,n as LiveBanner}from"./kCCLkire.js";

@@ -1,0 +1,1 @@
+export{t as answerCall,r as declineCall,o as hangUpBeforeSignOut}from"./kDYGgHhP.js";import"./kC5H3Uyb.js";

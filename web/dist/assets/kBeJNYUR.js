@@ -1,0 +1,1 @@
+export{t as Person}from"./kmRMAFGW.js";

@@ -1,0 +1,1 @@
+export{t as NewPoll}from"./kBfaN4nm.js";

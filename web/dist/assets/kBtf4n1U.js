@@ -1,0 +1,1 @@
+export{t as ReminderBanner,n as Reminders}from"./kCM3YFCQ.js";

@@ -1,0 +1,1 @@
+export{t as saveMessage}from"./kBifBjju.js";

@@ -1,0 +1,1 @@
+export{t as StickerPackLink,n as openEditor,r as openPack}from"./kDC89IkR.js";

@@ -1,1 +1,0 @@
-export{t as inviteSheet}from"./kC83audr.js";

@@ -1,0 +1,1 @@
+export{t as MemberTabs}from"./kCogC7Uo.js";

@@ -1,0 +1,1 @@
+export{n as openSafetyNumber}from"./kC9w6kvO.js";

@@ -1,0 +1,1 @@
+export{t as subscribe}from"./kD1BfJ3V.js";

@@ -1,0 +1,1 @@
+export{r as signOut}from"./kD2UNI0N.js";

@@ -1,1 +1,0 @@
-export{t as answerCall,r as declineCall,o as hangUpBeforeSignOut}from"./kBOAB5EQ.js";import"./kBUMcq9G.js";

@@ -1,0 +1,1 @@
+export{t as AcceptTerms,n as Terms}from"./kBZFkZXe.js";

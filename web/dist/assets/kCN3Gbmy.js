@@ -1,1 +1,0 @@
-import{si as e}from"./first-CvAvPWz0.js";var t=e({key:`premium`,first:{},ask:e=>e(`Premium.Get`,{}),after:e=>e,events:[`PremiumChanged`]});export{t};

@@ -1,1 +1,0 @@
-export{t as strings}from"./kCIiAyK6.js";

@@ -1,1 +1,0 @@
-export{n as sendCommand}from"./k7Nvls3_.js";

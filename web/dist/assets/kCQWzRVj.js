@@ -1,1 +1,0 @@
-export{r as signOut}from"./kCiivZId.js";

@@ -1,0 +1,1 @@
+export{t as inviteSheet}from"./kR-qkLVo.js";

@@ -1,1 +1,0 @@
-export{o as position}from"./kC9FeXPp.js";

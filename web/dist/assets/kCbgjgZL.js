@@ -1,1 +1,0 @@
-export{t as EmptyGroup,n as InviteButtons}from"./kB8aU8Yj.js";

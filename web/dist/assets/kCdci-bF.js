@@ -1,1 +1,0 @@
-export{r as askConsent}from"./kCxhI4S3.js";

@@ -1,0 +1,1 @@
+export{n as sendCommand}from"./k13UZjl3.js";

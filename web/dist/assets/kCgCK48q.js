@@ -1,1 +1,0 @@
-export{t as MemberTabs}from"./kB-h2w53.js";

@@ -1,1 +1,0 @@
-export{t as EvidenceContent}from"./kCmf2vRD.js";

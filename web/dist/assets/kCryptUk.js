@@ -1,0 +1,1 @@
+export{t as Help}from"./kCUFAM33.js";

@@ -1,1 +1,0 @@
-export{t as ShortcutSheet}from"./kD2u18Fh.js";

@@ -1,1 +1,0 @@
-import{Ka as e}from"./first-CvAvPWz0.js";import{n as t,t as n}from"./kkefKKwW.js";var r=await n(n=>t(Object.assign({"./i18n/en.ts":()=>e(()=>import(`./kDAjEaPY.js`),[]),"./i18n/ru.ts":()=>e(()=>import(`./kBzWlVtY.js`),[]),"./i18n/zh.ts":()=>e(()=>import(`./kB-YZq6e.js`),[])}),`./i18n/${n}.ts`,3));export{r as t};

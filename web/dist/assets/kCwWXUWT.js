@@ -1,1 +1,0 @@
-export{t as saveMessage}from"./kTYky-2e.js";

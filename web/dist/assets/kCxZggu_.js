@@ -1,1 +1,0 @@
-export{Lt as canRefreshToken,Ht as refreshToken}from"./first-CvAvPWz0.js";

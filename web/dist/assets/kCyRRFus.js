@@ -1,0 +1,1 @@
+export{t as Meetup,n as NextMeetup}from"./kDup6ynD.js";

@@ -1,1 +1,0 @@
-export{t as Picker,n as prepare}from"./kCyXIYzh.js";

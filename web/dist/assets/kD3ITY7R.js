@@ -1,0 +1,1 @@
+export{t as EvidenceContent}from"./kHBXcoZT.js";

@@ -1,1 +1,0 @@
-export{t as errorText}from"./kC7iJKMh.js";

@@ -1,0 +1,1 @@
+export{n as openSendMenu,i as showScheduled}from"./kBq3rL0A.js";

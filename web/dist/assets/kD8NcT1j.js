@@ -1,0 +1,1 @@
+export{t as EmptyGroup,n as InviteButtons}from"./kDchS18m.js";

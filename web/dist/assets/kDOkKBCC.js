@@ -1,0 +1,1 @@
+export{t as SelectionBar,n as textOfMessages}from"./kBwTKOCn.js";

@@ -1,0 +1,1 @@
+export{r as askConsent}from"./kBy47znd.js";

@@ -1,0 +1,1 @@
+export{o as position}from"./kBH6VgMe.js";

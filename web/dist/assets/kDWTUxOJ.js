@@ -1,0 +1,1 @@
+export{o as withReauthentication}from"./kDbeqYV6.js";

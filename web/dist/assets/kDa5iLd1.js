@@ -1,0 +1,1 @@
+export{r as warnOfExport,i as warnOfOperatorExport}from"./kC1yAc3O.js";

@@ -1,0 +1,1 @@
+export{n as ChatPicker,r as Forward}from"./kBNaRn1i.js";

@@ -1,1 +1,0 @@
-export{t as chooseAndCall}from"./kTdX3oDl.js";

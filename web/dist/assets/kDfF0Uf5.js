@@ -1,1 +1,0 @@
-export{t as NewPoll}from"./kCOg3TQA.js";

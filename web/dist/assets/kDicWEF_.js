@@ -1,0 +1,1 @@
+export{t as chooseAndCall}from"./kBbVDsYK.js";

@@ -1,1 +1,0 @@
-export{r as warnOfExport,i as warnOfOperatorExport}from"./kBXZl-Yd.js";

@@ -1,0 +1,1 @@
+export{t as PersonActions,n as block,r as confirmBlock,i as unblock}from"./kUfsnYAI.js";

@@ -1,0 +1,1 @@
+export{t as ShortcutSheet}from"./kCe49lF9.js";

@@ -1,0 +1,1 @@
+export{r as fetchFile}from"./kCfaYls0.js";

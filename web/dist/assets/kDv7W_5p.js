@@ -1,1 +1,0 @@
-export{t as affectsMessages,n as quoteAuthor,r as quoteText,i as toMessage}from"./kBs2IS0V.js";

@@ -1,0 +1,1 @@
+export{t as transfer,n as uploadAll,r as uploadFile}from"./kDMtxbWR.js";

@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kC2uuscv.js","assets/first-CvAvPWz0.js","assets/kXKyaHtl.js","assets/first-BYQaWBcB.css"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kkefKKwW.js";import{Ka as n}from"./first-CvAvPWz0.js";var r=await t(t=>e(Object.assign({"./i18n/en.ts":()=>n(()=>import(`./kBuG4V8K.js`),[]),"./i18n/ru.ts":()=>n(()=>import(`./kC2uuscv.js`),__vite__mapDeps([0,1,2,3])),"./i18n/zh.ts":()=>n(()=>import(`./kPyT3j_4.js`),[])}),`./i18n/${t}.ts`,3));export{r as t};

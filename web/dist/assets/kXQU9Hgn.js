@@ -1,1 +1,0 @@
-export{n as openSendMenu,i as showScheduled}from"./kB4-jSNl.js";

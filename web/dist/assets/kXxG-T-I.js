@@ -1,0 +1,1 @@
+export{t as ContactCard,n as isPhoneNumber}from"./kBzNEm9p.js";

@@ -1,0 +1,1 @@
+export{Lt as canRefreshToken,Ht as refreshToken}from"./first-B7gSARFS.js";

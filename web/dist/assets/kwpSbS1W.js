@@ -1,0 +1,1 @@
+export{t as RuleLabel,n as ruleStrings}from"./kUhQTUvg.js";

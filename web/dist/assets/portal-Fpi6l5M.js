@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/portal-COlV_hN.js","assets/first-CvAvPWz0.js","assets/kXKyaHtl.js","assets/first-BYQaWBcB.css","assets/kCKYEIyC.js","assets/kbRm8sdA.js","assets/kkefKKwW.js","assets/kDQWTXKW.js","assets/kDtVG_Ra.js","assets/portal-DsDOgZ2H.css"])))=>i.map(i=>d[i]);
-import{Ka as e}from"./first-CvAvPWz0.js";var t=()=>e(()=>import(`./portal-COlV_hN.js`).then(e=>e.startPortal()),__vite__mapDeps([0,1,2,3,4,5,6,7,8,9]));export{t as startPortal};
