@@ -21,7 +21,10 @@ func expireSignIns(tx *entity.Tx) time.Time {
 		if rank, ok := ranks[d.AddedAt]; ok {
 			d.AddedAt = rank
 		}
-		if e.clear(&d.SeenAt, &d.ConfirmedAt, &d.NumberConfirmedAt, &d.TrustedAt); d.SeenAt == 0 {
+		if e.isOver(d.ConfirmedAt) {
+			d.ConfirmedAt = min(d.ConfirmedAt, 1) // Zero would mean that the device never authenticated.
+		}
+		if e.clear(&d.SeenAt, &d.NumberConfirmedAt, &d.TrustedAt); d.SeenAt == 0 {
 			d.Network, d.Region = "", nil
 		}
 		d.Unusual, d.Reminder = e.trimWarning(d.Unusual), e.trimWarning(d.Reminder)
