@@ -90,6 +90,7 @@ export default defineConfig({
   test: {
     include: ['src/**/*.test.ts', '../sdk/typescript/src/**/*.test.{ts,mjs}'],
     environment: 'node',
+    maxWorkers: '100%', // The default leaves one core idle.
     testTimeout: 60_000,
   }, // Tests with huge inputs must pass on a busy machine.
 });
