@@ -40,6 +40,7 @@ var messageTables = map[string]string{
 	"ForwardedCopies":  "a part of a message that was forwarded",
 	"ForwardedFrom":    "a part of a copy",
 	"HiddenCount":      "a part of a message that somebody has deleted for themselves",
+	"UnsignedPost":     "the author of a channel post, which expires with it",
 	"PinnedMessage":    "a part of a message, and 100 at most in a conversation",
 	"GroupActivityRow": "a line of the history, such as a join, which expires with the messages around it",
 }
