@@ -31,10 +31,12 @@ const (
 func deliver(tx *entity.Tx, req *pb.DeliverEnvelopesRequest) (*pb.DeliverEnvelopesResponse, error) {
 	resp := &pb.DeliverEnvelopesResponse{}
 	for _, e := range req.Envelopes {
-		admitted, passOnly := admits(tx, req, e)
-		switch row := addressOf(tx, e.Address); {
-		case row == nil || user.RequireKnown(tx, req.UserId) != nil:
+		row := addressOf(tx, e.Address)
+		if row == nil || user.RequireKnown(tx, req.UserId) != nil {
 			resp.Missing = append(resp.Missing, e.Address)
+			continue
+		}
+		switch admitted, passOnly := admits(tx, req, e); {
 		case !admitted:
 		case !appendEnvelope(tx, e.Address, &pb.Envelope{Body: e.Body, Day: today(tx), KeysOnly: req.KeysOnly, PassOnly: passOnly}):
 			resp.Full = append(resp.Full, e.Address)
