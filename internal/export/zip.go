@@ -41,8 +41,11 @@ type manifestEntry struct {
 
 func newZipWriter(to io.Writer, a Archive) *zipWriter {
 	z := zip.NewWriter(to)
+	// Entries share one compressor, which takes 1 MB. The default level is 3 times slower and saves only 10%.
+	compressor, _ := flate.NewWriter(nil, flate.BestSpeed) // The level is valid.
 	z.RegisterCompressor(zip.Deflate, func(w io.Writer) (io.WriteCloser, error) {
-		return flate.NewWriter(w, flate.BestSpeed) // The default level is 3 times slower and saves only 10%.
+		compressor.Reset(w)
+		return compressor, nil
 	})
 	at := a.At.UTC().Truncate(time.Second)
 	return &zipWriter{zip: z, at: at, manifest: manifest{Format: Format, MadeAt: at, UserID: a.Who.User, Language: a.Language}}
