@@ -32,20 +32,23 @@ type AdminFlags struct {
 
 // AfterApply implements a Kong hook that selects the installed server by default.
 func (f *AdminFlags) AfterApply() error {
-	f.File = orSystemConfig(f.File, f.DataDir+f.Addr != "")
+	if f.Addr == "" {
+		f.File = selectConfigFile(f.configFlags(), systemConfigFile)
+	}
 	return nil
 }
 
-// orSystemConfig returns the installed server's configuration file, unless file, another flag, the environment or
-// a data directory in the working directory selects another server.
-func orSystemConfig(file string, selected bool) string {
-	if selected || file+os.Getenv(config.EnvPrefix+"CONFIG")+os.Getenv(config.EnvPrefix+"DATA_DIR") != "" || pathExists(filepath.Join("data", datadir.Store)) {
-		return file
+// selectConfigFile returns the installed server's configuration file, if it exists. It returns flags.File instead
+// if the flags, the environment or a store in ./data select another server.
+func selectConfigFile(flags config.Flags, installed string) string {
+	hasFile := flags.File != "" || os.Getenv(config.EnvPrefix+"CONFIG") != ""
+	if hasFile || config.IsSet("data_dir", flags, os.Environ()) || pathExists(filepath.Join("data", datadir.Store)) {
+		return flags.File
 	}
-	if _, err := os.Stat(systemConfigFile); errors.Is(err, os.ErrNotExist) {
+	if _, err := os.Stat(installed); errors.Is(err, os.ErrNotExist) {
 		return ""
 	}
-	return systemConfigFile
+	return installed
 }
 
 // call sends a request with a JSON body to the internal listener, and decodes the response

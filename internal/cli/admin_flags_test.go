@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"kith/internal/config"
 	"kith/internal/server/servertest"
 )
 
@@ -54,4 +55,22 @@ func TestAdminFlags_RefusesServerWithOtherDataDir(t *testing.T) {
 	link := filepath.Join(t.TempDir(), "данные 100%")
 	must(t, os.Symlink(s.Dir, link))
 	must(t, (&BackupCmd{AdminFlags: AdminFlags{File: file, DataDir: link}}).Execute(io.Discard))
+}
+
+func TestConfigFile_DefaultsToInstalledServer(t *testing.T) {
+	t.Chdir(t.TempDir())
+	installed := servertest.ConfigFile(t, "")
+	check := func(flags config.Flags, want string) {
+		t.Helper()
+		if got := selectConfigFile(flags, installed); got != want {
+			t.Errorf("%+v selects %q, want %q", flags, got, want)
+		}
+	}
+	check(config.Flags{}, installed)
+	check(config.Flags{Set: []string{"log.level=warn"}}, installed)
+	check(config.Flags{File: "other.toml"}, "other.toml")
+	check(config.Flags{DataDir: "other"}, "")
+	check(config.Flags{Set: []string{"data_dir=other"}}, "")
+	must(t, os.Remove(installed))
+	check(config.Flags{}, "")
 }

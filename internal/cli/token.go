@@ -46,7 +46,7 @@ func (TokenCmd) Help() string {
 
 // AfterApply is like AdminFlags.AfterApply.
 func (c *TokenCmd) AfterApply() error {
-	c.File = orSystemConfig(c.File, c.DataDir != "")
+	c.File = selectConfigFile(config.Flags{File: c.File, DataDir: c.DataDir, Set: c.Set}, systemConfigFile)
 	return nil
 }
 
