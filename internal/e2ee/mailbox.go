@@ -56,19 +56,19 @@ func (d *Device) receivePage(ctx context.Context, items []*pb.ReadMailboxRespons
 			}
 			fetched[e.Sender] = true
 		}
-		d.receiveEnvelope(&e, item.KeysOnly)
+		d.receiveEnvelope(&e, item)
 	}
 	return d.call(ctx, "Mailbox.Ack", &pb.AckMailboxRequest{Address: d.Address(), Through: items[len(items)-1].Number}, &pb.AckMailboxResponse{})
 }
 
-func (d *Device) receiveEnvelope(e *envelope, keysOnly bool) {
+func (d *Device) receiveEnvelope(e *envelope, item *pb.ReadMailboxResponse_Item) {
 	message := e.Content.Ciphertext[d.curveKey()]
 	if !d.seen.add(sha256.Sum256(encodeJSON(e))) {
 		return
 	}
 	session, plain := d.decryptOlm(linkID{e.Sender, e.Content.SenderKey}, message)
 	if session == nil {
-		d.reportFailure(e.Sender, e.Content.SenderKey, keysOnly)
+		d.reportFailure(e.Sender, e.Content.SenderKey, item.KeysOnly)
 		return
 	}
 	var event olmEvent
@@ -80,7 +80,7 @@ func (d *Device) receiveEnvelope(e *envelope, keysOnly bool) {
 		return
 	}
 	d.linkTo(sender).use(session)
-	d.dispatch(sender, &event, keysOnly)
+	d.dispatch(sender, &event, item)
 }
 
 // decryptOlm returns a message's plaintext and the session that decrypted it, which can be new. It returns nil
@@ -132,7 +132,7 @@ func (d *Device) authenticate(e *envelope, event *olmEvent) (peerDevice, bool) {
 	return peerDevice{}, false
 }
 
-func (d *Device) dispatch(sender peerDevice, event *olmEvent, keysOnly bool) {
+func (d *Device) dispatch(sender peerDevice, event *olmEvent, item *pb.ReadMailboxResponse_Item) {
 	switch {
 	case event.Type == "m.room_key":
 		handle(sender, event, d.receiveRoomKey)
@@ -140,9 +140,9 @@ func (d *Device) dispatch(sender peerDevice, event *olmEvent, keysOnly bool) {
 		handle(sender, event, d.receiveRepairRequest)
 	case event.Type == "kith.resend":
 		handle(sender, event, d.receiveResend)
-	case keysOnly:
+	case item.KeysOnly:
 	case event.Type == "kith.secret":
-		handle(sender, event, d.receiveSecret)
+		handle(sender, event, func(sender peerDevice, e secretEvent) { d.receiveSecret(sender, e, item.PassOnly) })
 	case event.Type == "kith.retry":
 		d.receiveRetry(sender)
 	}

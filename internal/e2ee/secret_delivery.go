@@ -34,8 +34,11 @@ func (s *SecretChat) reply(to peerDevice, payloadType string) {
 
 func (s *SecretChat) isBoundTo(device peerDevice) bool { return s.bound != nil && *s.bound == device }
 
-func (d *Device) receiveSecret(sender peerDevice, event secretEvent) {
+func (d *Device) receiveSecret(sender peerDevice, event secretEvent, passOnly bool) {
 	s, p := d.secrets[event.Chat], parsePayload(event.Payload)
+	if passOnly && (s == nil || !s.inviter && !s.started) {
+		return // A pass can continue a chat, but cannot start one.
+	}
 	if s == nil && p != nil && p.Type == "invite" && event.Chat != "" && len(event.Chat) <= maxIDBytes {
 		d.limitInvitations()
 		s = d.newSecretChat(event.Chat, sender.user)
