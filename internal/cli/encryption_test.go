@@ -257,3 +257,13 @@ func TestEncryptionRewrap_SurvivesKill(t *testing.T) {
 		wantText(t, restarted.History(t, chat)[seq], "hello")
 	}
 }
+
+func TestEncryptionStatus_RepairsKeyring(t *testing.T) {
+	t.Parallel()
+	s := startServer(t, t.TempDir())
+	must(t, os.Remove(filepath.Join(s.Dir, keyring.FileName)))
+	must(t, os.Remove(filepath.Join(s.Dir, keyring.CopyName)))
+	outputOf(t, &EncryptionStatusCmd{s.encryptionFlags()})
+	_, err := keyring.Open(t.Context(), s.Dir, s.Config.KeyHolders())
+	must(t, err)
+}

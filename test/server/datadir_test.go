@@ -40,6 +40,7 @@ func TestDataDir_KeyChangeNeedsConfirmation(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := startServer(t, t.TempDir(), "tenants.demo.accounts=kith")
 			key, fingerprint := auth.OwnKeyPath(s.Dir, "demo"), filepath.Join(s.Dir, "fingerprints", "demo")
+			oldToken := s.DeviceToken(t, "ann", "phone", 0)
 			must(t, os.Remove(key))
 			must(t, replace(key))
 			if s.Reload(); !s.ReloadFailed.Load() {
@@ -50,7 +51,11 @@ func TestDataDir_KeyChangeNeedsConfirmation(t *testing.T) {
 				t.Fatalf("the start: %v, want a refusal that names both files", err)
 			}
 			must(t, os.Remove(fingerprint))
-			startServer(t, s.Dir).OpenDirect(t)
+			s = startServer(t, s.Dir)
+			s.OpenDirect(t)
+			for token, status := range map[string]int{oldToken: 401, s.DeviceToken(t, "ann", "phone", 0): 200} {
+				s.Post(t, "Dialogs.List", "{}", "Authorization", "Bearer "+token).Want(t, status, "")
+			}
 		})
 	}
 }

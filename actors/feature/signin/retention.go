@@ -14,20 +14,20 @@ import (
 // expireSignIns deletes the time and place of each sign-in after device_ttl, even if the device is still in use.
 // It returns the next expiry, or zero.
 func expireSignIns(tx *entity.Tx) time.Time {
-	e := &expiry{tx: tx}
-	ranks := e.rankOldDevices()
+	ttl := &ttlChecker{tx: tx}
+	ranks := ttl.rankOldDevices()
 	for key, old := range user.KnownDevices.Scan(tx, nil) {
 		d := old.CloneVT()
 		if rank, ok := ranks[d.AddedAt]; ok {
 			d.AddedAt = rank
 		}
-		if e.isOver(d.ConfirmedAt) {
+		if ttl.isExpired(d.ConfirmedAt) {
 			d.ConfirmedAt = min(d.ConfirmedAt, 1) // Zero would mean that the device never authenticated.
 		}
-		if e.clear(&d.SeenAt, &d.NumberConfirmedAt, &d.TrustedAt); d.SeenAt == 0 {
+		if ttl.clear(&d.SeenAt, &d.NumberConfirmedAt, &d.TrustedAt); d.SeenAt == 0 {
 			d.Network, d.Region = "", nil
 		}
-		d.Unusual, d.Reminder = e.trimWarning(d.Unusual), e.trimWarning(d.Reminder)
+		d.Unusual, d.Reminder = ttl.trimWarning(d.Unusual), ttl.trimWarning(d.Reminder)
 		if !proto.Equal(d, old) {
 			user.KnownDevices.Put(tx, key, d)
 		}
@@ -37,33 +37,33 @@ func expireSignIns(tx *entity.Tx) time.Time {
 		if known, _ := user.KnownDevices.Get(tx, pb.KnownDeviceKey(key)); known.GetSeenAt() == 0 {
 			d.City = ""
 		}
-		if e.clear(&d.AddedAt); !proto.Equal(d, old) {
+		if ttl.clear(&d.AddedAt); !proto.Equal(d, old) {
 			user.Devices.Put(tx, key, d)
 		}
 	}
-	return e.next
+	return ttl.next
 }
 
-// An expiry compares timestamps, in Unix milliseconds, with device_ttl.
-type expiry struct {
+// A ttlChecker compares timestamps, in Unix milliseconds, with device_ttl.
+type ttlChecker struct {
 	tx   *entity.Tx
 	next time.Time // when the first of the unexpired timestamps expires
 }
 
-func (e *expiry) isOver(at int64) bool {
-	end := e.tx.CorrectedTime(at).Add(user.DeviceTTL.Of(e.tx))
-	if at == 0 || !end.After(e.tx.Now()) {
+func (ttl *ttlChecker) isExpired(at int64) bool {
+	end := ttl.tx.CorrectedTime(at).Add(user.DeviceTTL.Of(ttl.tx))
+	if at == 0 || !end.After(ttl.tx.Now()) {
 		return true
 	}
-	if e.next.IsZero() || end.Before(e.next) {
-		e.next = end
+	if ttl.next.IsZero() || end.Before(ttl.next) {
+		ttl.next = end
 	}
 	return false
 }
 
-func (e *expiry) clear(times ...*int64) {
+func (ttl *ttlChecker) clear(times ...*int64) {
 	for _, at := range times {
-		if e.isOver(*at) {
+		if ttl.isExpired(*at) {
 			*at = 0
 		}
 	}
@@ -71,10 +71,10 @@ func (e *expiry) clear(times ...*int64) {
 
 // rankOldDevices maps each expired KnownDevice.AddedAt to the smallest value that keeps its order among the devices
 // and credentials. That order decides which device can review another, and which credentials a review removes.
-func (e *expiry) rankOldDevices() map[int64]int64 {
+func (ttl *ttlChecker) rankOldDevices() map[int64]int64 {
 	var times []int64
-	for _, d := range user.KnownDevices.Scan(e.tx, nil) {
-		if d.AddedAt != 0 && e.isOver(d.AddedAt) {
+	for _, d := range user.KnownDevices.Scan(ttl.tx, nil) {
+		if d.AddedAt != 0 && ttl.isExpired(d.AddedAt) {
 			times = append(times, d.AddedAt)
 		}
 	}
@@ -82,7 +82,7 @@ func (e *expiry) rankOldDevices() map[int64]int64 {
 	ranks, rank := map[int64]int64{}, int64(0)
 	for _, at := range slices.Compact(times) {
 		rank++
-		for _, c := range listed(e.tx) {
+		for _, c := range listed(ttl.tx) {
 			if c.AddedAt <= at {
 				rank = max(rank, c.AddedAt)
 			}
@@ -93,8 +93,8 @@ func (e *expiry) rankOldDevices() map[int64]int64 {
 }
 
 // trimWarning removes the details from an expired warning. Deleting the warning would approve the device.
-func (e *expiry) trimWarning(w *pb.SecurityEntry) *pb.SecurityEntry {
-	if w == nil || !e.isOver(w.At) {
+func (ttl *ttlChecker) trimWarning(w *pb.SecurityEntry) *pb.SecurityEntry {
+	if w == nil || !ttl.isExpired(w.At) {
 		return w
 	}
 	return &pb.SecurityEntry{What: w.What, Method: w.Method}

@@ -1,6 +1,7 @@
 package signin
 
 import (
+	"fmt"
 	"path"
 	"testing"
 	"time"
@@ -71,4 +72,23 @@ func TestLink_AddsNoGuesses(t *testing.T) {
 		first.refused(guess, entity.Denied)
 	}
 	linked().refused(guess, entity.Exhausted)
+}
+
+func TestLink_ConfirmedDeviceKeepsOwnAttemptLimit(t *testing.T) {
+	t.Parallel()
+	fx := newFixture(t, "device_ttl", 30*day)
+	ann, laptop := fx.app().signIn(annMail), fx.app()
+	waits, link := laptop.shows()
+	ann.do(ann.reads(link))
+	laptop.finish(with(waits))
+	laptop.do(&pb.ConfirmIdentityRequest{Proof: laptop.code(annMail)})
+	for week := range 6 { // The time of the confirmation expires.
+		fx.advance(7 * day)
+		laptop.tokens = laptop.do(&pb.RefreshRequest{RequestId: fmt.Sprint(week), RefreshToken: laptop.tokens.RefreshToken}).(*pb.RefreshResponse).Tokens
+	}
+	who := entity.UserCaller(1, laptop.tokens.UserId, laptop.claims().Device)
+	state, err := call[*pb.GetLoginStateResponse](&request{Service: fx.Service, ctx: t.Context()}, who, &pb.GetLoginStateRequest{})
+	if must(t, err); !state.Known {
+		t.Error("the device shares the attempt limit of unknown devices")
+	}
 }
