@@ -67,7 +67,7 @@ func newDriver(run Run, features []entity.Feature) (*driver, error) {
 	reg.Mutant = mutant.Activate(run.Mutant)
 	w := newWorld(run.Seed, reg, run.Mutant, run.Trace)
 	w.tally, w.tables = run.Tally, run.Tables
-	return &driver{w: w, features: features}, nil
+	return &driver{w: w, features: features, methods: reg.Methods()}, nil
 }
 
 // run performs the given number of steps, followed by the final checks. Any panic, including one in the

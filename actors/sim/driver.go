@@ -26,9 +26,10 @@ var (
 // driver generates random calls to every method. Most calls are plausible, such as a member acting in
 // their own conversation, but some are deliberately invalid.
 type driver struct {
-	w     *world
-	sent  []*entity.Call // recent commands with a request ID, for retries
-	nonce int
+	w       *world
+	sent    []*entity.Call // recent commands with a request ID, for retries
+	nonce   int
+	methods []*entity.Method // all methods, sorted by name
 
 	conv             *conversationModel      // target of the next call; may be nil
 	by               entity.Ref              // caller of the next call
@@ -143,7 +144,7 @@ func (d *driver) retry(old *entity.Call) *entity.Call {
 // method returns a random method. It prefers those that send messages or change the members,
 // because these decide who receives and reads everything else.
 func (d *driver) method() *entity.Method {
-	methods := slices.DeleteFunc(d.w.reg.Methods(), func(m *entity.Method) bool {
+	methods := slices.DeleteFunc(slices.Clone(d.methods), func(m *entity.Method) bool {
 		return (m.Name == "Accounts.Delete" || m.Name == "Accounts.SetIdleDays") && !d.w.check.oracleOff // See runErasures.
 	})
 	if d.oneIn(3) {

@@ -3,6 +3,7 @@ package clients
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -117,7 +118,8 @@ func startBrowser() (b *browser, err error) {
 	if os.Geteuid() == 0 {
 		flags = append(flags, "--no-sandbox") // Without it, it does not start for root.
 	}
-	b.to, b.cmd = to, exec.Command(chromiumProgram, flags...)
+	shell, _ := exec.LookPath("chromium-headless-shell") // It is optional, and opens tabs much faster.
+	b.to, b.cmd = to, exec.Command(cmp.Or(shell, chromiumProgram), flags...)
 	b.cmd.ExtraFiles = []*os.File{hears, says} // File descriptors 3 and 4 of the browser.
 	b.cmd.Env = append(environment(), "HOME="+b.dir)
 	// All processes of the browser inherit this, so Wait returns after the last one has

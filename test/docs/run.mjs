@@ -8,7 +8,7 @@ import './programs.test.mjs';
 import './pages.test.mjs';
 
 describe('the documentation', { concurrency: 2 }, () => {
-  before(() => shared.start());
+  before(() => shared.start({ preferShell: true }));
   after(() => shared.stop());
   for (const { name, run } of tests) it(name, { timeout: 300_000 }, run);
 });

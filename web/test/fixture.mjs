@@ -34,6 +34,10 @@ const disabledFeatures = [
   'AimEnabled',
 ];
 
+/** The largest tier saves CPU time: it plays no animations, and does not record the service worker's requests. */
+const savesCpu = process.env.TIER === 'rest';
+if (savesCpu) process.env.PLAYWRIGHT_DISABLE_SERVICE_WORKER_NETWORK = '1';
+
 const which = (program) => spawnSync('which', [program], { encoding: 'utf8' }).stdout.trim();
 
 /** launch starts a Chromium with a fake microphone and camera. */
@@ -75,6 +79,7 @@ export const shared = {
     const context = await browser.newContext({
       viewport: { width: 1280, height: 800 },
       locale: 'en',
+      reducedMotion: savesCpu ? 'reduce' : 'no-preference',
       ...settings,
     });
     context.setDefaultTimeout(defaultTimeout);
