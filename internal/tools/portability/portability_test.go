@@ -8,7 +8,7 @@ import (
 	"golang.org/x/tools/go/packages"
 )
 
-// Compiling would need Apple's SDK, so cgo is off, and the packages that require it are exempt.
+// The packages that require cgo are exempt. `make interop ONLY=macos` compiles them with a cross compiler.
 func TestMacOS_ServerTypeChecks(t *testing.T) {
 	needsCgo := map[string]bool{"github.com/uber/h3-go/v4": true, "kith/geo": true}
 	roots, err := packages.Load(&packages.Config{
