@@ -90,7 +90,7 @@ func (c *ClusterInviteCmd) Execute(out io.Writer) error {
 			"Keep it secret: a gateway can act as any user. To revoke it, run: kith cluster revoke %s\n", i.Join, i.ID)
 		return err
 	}
-	_, err := fmt.Fprintf(out, "Copy the configuration to the new machine and set that machine's own address:\n\n  [cluster]\n"+
+	_, err := fmt.Fprintf(out, "Copy the configuration and its key files to the new machine, and set its own address:\n\n  [cluster]\n"+
 		"  listen = \"ADDRESS:8004\"\n\nSet cluster.listen on every node, including this one.\n"+
 		"Without it, a node that loses its data directory starts as a new, empty server.\n"+
 		"Then run this on the new machine, with an empty data directory:\n\n  kith serve -c kith.toml --set cluster.join=%s\n\n"+

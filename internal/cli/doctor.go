@@ -75,7 +75,7 @@ func (c *DoctorCmd) diagnose() (all []doctor.Finding, err error) {
 
 func formatFindings(all []doctor.Finding, colors palette) string {
 	const column, textWidth = 9, 80 - 2*9
-	colorOf := map[doctor.Status]string{doctor.OK: green, doctor.Skipped: faint, doctor.Warning: yellow, doctor.Failed: red}
+	colorOf := map[doctor.Status]string{doctor.OK: green, doctor.Skipped: faint, doctor.Manual: faint, doctor.Warning: yellow, doctor.Failed: red}
 	var b strings.Builder
 	for _, f := range all {
 		if f.Fix != "" {

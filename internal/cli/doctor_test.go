@@ -1,12 +1,15 @@
 package cli
 
 import (
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
 	"os"
 	"strings"
 	"testing"
+
+	"kith/internal/server/servertest"
 )
 
 // wantFindings runs one check, and expects each text in its output. It must fail if a text starts with "failed".
@@ -74,4 +77,14 @@ func TestDoctor_FindsProxyMistakes(t *testing.T) {
 		wantFindings(t, s, "proxy", c.want)
 		proxy.Close()
 	}
+}
+
+func TestDoctor_WarnsOfMissingClusterSection(t *testing.T) {
+	t.Parallel()
+	s := startServer(t, t.TempDir())
+	outputOf(t, &ClusterInviteCmd{ClusterFlags: ClusterFlags{AdminFlags: s.adminFlags()}, Listen: "127.0.0.1:0"})
+	servertest.Eventually(t, "the node is ready", func() bool {
+		return (&DoctorCmd{AdminFlags: s.adminFlags(), Checks: []string{"server"}}).Execute(io.Discard) == nil
+	})
+	wantFindings(t, s, "server", "ok server", "Fix: Add a [cluster] section")
 }

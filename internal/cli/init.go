@@ -94,6 +94,7 @@ Wrote %s. Next:
   3. Start: %s
   4. Check: kith doctor%s
   5. Sign up at https://%[3]s
+  6. Check the profile's privacy promises: kith policy check%[6]s
 `, c.File, c.KeyFile(), c.Domain, proxy, start, flag)
 	return err
 }

@@ -67,7 +67,7 @@ func formatPolicyReport(report server.PolicyReport, colors palette) string {
 	if len(report.Claims) == 0 {
 		return fmt.Sprintf("The profile %s follows no privacy policy, so it has no claims. See /docs/claims.\n", report.Profile)
 	}
-	shownAs := map[claims.Status]doctor.Status{claims.Missing: doctor.Warning, claims.Operator: doctor.Skipped, claims.Config: doctor.OK}
+	shownAs := map[claims.Status]doctor.Status{claims.Missing: doctor.Warning, claims.Operator: doctor.Manual, claims.Config: doctor.OK}
 	var listed, problems []doctor.Finding
 	counts := map[claims.Status]int{}
 	for _, c := range report.Claims {

@@ -23,6 +23,7 @@ type Status string
 const (
 	OK      Status = "ok"
 	Skipped Status = "skipped" // the check does not apply
+	Manual  Status = "manual"  // only the operator can check it
 	Warning Status = "warning" // the server works, but is at risk
 	Failed  Status = "failed"  // something does not work for users
 )

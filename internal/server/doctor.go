@@ -103,7 +103,12 @@ func (d diagnosis) checkServer() findings {
 	}
 	covered := slices.Concat(d.encryptionNotices(), d.keyReminderNotices(), d.backupNotices(), d.relayNotices())
 	others := slices.DeleteFunc(d.Notices(), func(n monitor.Notice) bool { return slices.Contains(covered, n) })
-	return append(findings{doctor.OK.Findingf("Version %s is ready.", Version)}, findingsOf(doctor.Warning, others)...)
+	all := append(findings{doctor.OK.Findingf("Version %s is ready.", Version)}, findingsOf(doctor.Warning, others)...)
+	if d.Config.ClusterFolders().IsMember() && d.Config.Cluster.Listen == "" {
+		all = append(all, doctor.Warning.Findingf("If this node loses its data directory, it starts as a new, empty server.").
+			WithFix("Add a [cluster] section to its configuration, and restart it. See /docs/cluster."))
+	}
+	return all
 }
 
 func (d diagnosis) checkTLS() findings {
@@ -123,7 +128,7 @@ func (d diagnosis) checkProxy() findings {
 func (d diagnosis) checkMail() findings {
 	mail := settingsOf(d.tenant).SignIn.Mail
 	if mail.Server == "" {
-		return findings{doctor.Skipped.Findingf("No mail server is configured (sign_in.mail).")}
+		return findings{doctor.Skipped.Findingf("No mail server is configured. To send email, set sign_in.mail.")}
 	}
 	if err := mail.Check(d.ctx, d.site.URL.Hostname(), d.email); err != nil {
 		return findings{doctor.Failed.Findingf("Cannot send through %s: %v.", mail.Server, err).

@@ -258,7 +258,7 @@ func TestPolicyCheck_ReportsBrokenClaims(t *testing.T) {
 		"demo":     {"has no claims", "error: <nil>"},
 		"kaliu":    {"failed config tls", "failed config region-china", "failed config review-rules", "ok config encryption-at-rest", "ok config deadlines", "!failed test"},
 		"baba":     {"failed test encrypted-directs", "Restore encrypt_directs=true", "failed config transfers", "failed config contact", "breaks some claims"},
-		"easemob":  {"failed config backups", "failed config email", "failed config terms", "skipped operator no-sale"},
+		"easemob":  {"failed config backups", "failed config email", "failed config terms", "manual operator no-sale"},
 		"chatters": {"failed config split-key", "failed config phone-sign-in", "!warning missing", "Claims of chatters:"},
 	} {
 		wantContains(t, tenant, s.checkPolicy(tenant), want...)
