@@ -41,8 +41,7 @@ func (f *AdminFlags) AfterApply() error {
 // selectConfigFile returns the installed server's configuration file, if it exists. It returns flags.File instead
 // if the flags, the environment or a store in ./data select another server.
 func selectConfigFile(flags config.Flags, installed string) string {
-	hasFile := flags.File != "" || os.Getenv(config.EnvPrefix+"CONFIG") != ""
-	if hasFile || config.IsSet("data_dir", flags, os.Environ()) || pathExists(filepath.Join("data", datadir.Store)) {
+	if hasConfigFile(flags.File) || config.IsSet("data_dir", flags, os.Environ()) || pathExists(filepath.Join("data", datadir.Store)) {
 		return flags.File
 	}
 	if _, err := os.Stat(installed); errors.Is(err, os.ErrNotExist) {
@@ -50,6 +49,9 @@ func selectConfigFile(flags config.Flags, installed string) string {
 	}
 	return installed
 }
+
+// hasConfigFile reports whether the --config flag or the environment names a configuration file.
+func hasConfigFile(flag string) bool { return flag != "" || os.Getenv(config.EnvPrefix+"CONFIG") != "" }
 
 // call sends a request with a JSON body to the internal listener, and decodes the response
 // into answer.
@@ -159,9 +161,8 @@ func (f *AdminFlags) namedDataDir() (string, error) {
 	if err != nil {
 		return "", err
 	}
-	hasFile := f.File != "" || os.Getenv(config.EnvPrefix+"CONFIG") != ""
 	hasStore, _ := storage.IsStore(filepath.Join(cfg.DataDir, datadir.Store)) // An unreadable directory belongs to another user.
-	if hasFile && hasStore || config.IsSet("data_dir", f.configFlags(), os.Environ()) {
+	if hasConfigFile(f.File) && hasStore || config.IsSet("data_dir", f.configFlags(), os.Environ()) {
 		return filepath.Abs(cfg.DataDir)
 	}
 	return "", nil

@@ -52,7 +52,7 @@ func (d *Device) newSecretChat(id, peer string) *SecretChat {
 // SecretChats returns the chats that this device has created or has been bound to, oldest first.
 func (d *Device) SecretChats() (chats []*SecretChat) {
 	for _, s := range d.secrets {
-		if s.inviter || s.started {
+		if !s.isPendingInvitation() {
 			chats = append(chats, s)
 		}
 	}

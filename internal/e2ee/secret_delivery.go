@@ -34,9 +34,12 @@ func (s *SecretChat) reply(to peerDevice, payloadType string) {
 
 func (s *SecretChat) isBoundTo(device peerDevice) bool { return s.bound != nil && *s.bound == device }
 
+// isPendingInvitation reports whether this device was invited, and the chat has not started yet.
+func (s *SecretChat) isPendingInvitation() bool { return !s.inviter && !s.started }
+
 func (d *Device) receiveSecret(sender peerDevice, event secretEvent, passOnly bool) {
 	s, p := d.secrets[event.Chat], parsePayload(event.Payload)
-	if passOnly && (s == nil || !s.inviter && !s.started) {
+	if passOnly && (s == nil || s.isPendingInvitation()) {
 		return // A pass can continue a chat, but cannot start one.
 	}
 	if s == nil && p != nil && p.Type == "invite" && event.Chat != "" && len(event.Chat) <= maxIDBytes {
@@ -57,7 +60,7 @@ func (d *Device) receiveSecret(sender peerDevice, event secretEvent, passOnly bo
 func (d *Device) limitInvitations() {
 	var waiting []*SecretChat
 	for _, s := range d.secrets {
-		if !s.inviter && !s.started {
+		if s.isPendingInvitation() {
 			waiting = append(waiting, s)
 		}
 	}
@@ -96,7 +99,7 @@ func (s *SecretChat) receiveUnnumbered(sender peerDevice, p *payload) {
 		s.device.linkTo(sender).pass = p.Pass
 		s.reply(sender, "close")
 	case !s.isBoundTo(sender):
-	case p.Type == "invite" && !s.inviter && !s.started:
+	case p.Type == "invite" && s.isPendingInvitation():
 		s.device.linkTo(sender).pass = p.Pass
 		s.reply(sender, "accept")
 	case p.Type == "close" && !s.started:
