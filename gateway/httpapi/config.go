@@ -11,9 +11,10 @@ import (
 
 // A Config contains the limits and timeouts of the HTTP API. Start from DefaultConfig.
 type Config struct {
-	// MaxHeaderBytes limits the combined size of the request line and headers. Each connection allocates a
-	// buffer of this size while receiving a request. Default: 64 KiB, because some bot libraries send
-	// whole messages in the query string.
+	// MaxHeaderBytes limits the combined size of the request line and headers, also in a WebSocket
+	// handshake. Each HTTP connection allocates a buffer of this size while receiving a request. Default:
+	// 64 KiB, because sign-in proxies set large cookies, and some bot libraries send whole messages in the
+	// query string.
 	MaxHeaderBytes int `toml:"max_header_bytes"`
 
 	// HeaderTimeout is the time allowed for the headers and the first byte of the body to arrive. It

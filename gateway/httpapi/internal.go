@@ -111,6 +111,7 @@ func NewInternal(deps InternalDeps) (*InternalServer, error) {
 		srv := settings(internalReadTimeout, internalIdleTimeout, internalWriteTimeout)
 		srv.Handler = func(ctx *fasthttp.RequestCtx) { i.serve(ctx, proven) }
 		srv.MaxRequestBodySize = internalBodyBytes
+		srv.ReadBufferSize = maxHeaderBytes // A browser sends the console the cookies of every app on its host.
 		return newBaseServer(srv, limits{conns: most}, connMetrics)
 	}
 	i.address, i.socket = newServer(InternalConns-operatorConns, false), newServer(operatorConns, true)

@@ -53,9 +53,12 @@ type Config struct {
 	// seconds.
 	MaxUnauthenticated int
 	// MaxUnauthenticatedBytes limits the memory that buffers partial messages from unauthenticated
-	// connections. While it is exceeded, a connection's first message is limited to 4 KiB. Default: 64
-	// MiB.
+	// connections. While it is exceeded, a connection can buffer only 4 KiB of its handshake or first
+	// message. Default: 64 MiB.
 	MaxUnauthenticatedBytes int
+	// MaxHeaderBytes limits the size of a WebSocket handshake request. It should match the HTTP server's
+	// limit, because a browser sends the same cookies to both. Default: 64 KiB.
+	MaxHeaderBytes int
 	// Loops is the number of event loops. Default: GOMAXPROCS, or 1 on macOS.
 	Loops int
 
@@ -80,6 +83,7 @@ const (
 	defaultMaxPerAddress           = 200
 	defaultMaxUnauthenticated      = 3000
 	defaultMaxUnauthenticatedBytes = 64 << 20
+	defaultMaxHeaderBytes          = 64 << 10
 	defaultHandshakeTimeout        = 5 * time.Second
 	defaultSendBufferBytes         = 64 << 10
 )
@@ -97,6 +101,7 @@ func (c Config) withDefaults() (Config, error) {
 	c.MaxPerAddress = cmp.Or(c.MaxPerAddress, defaultMaxPerAddress)
 	c.MaxUnauthenticated = cmp.Or(c.MaxUnauthenticated, defaultMaxUnauthenticated)
 	c.MaxUnauthenticatedBytes = cmp.Or(c.MaxUnauthenticatedBytes, defaultMaxUnauthenticatedBytes)
+	c.MaxHeaderBytes = cmp.Or(c.MaxHeaderBytes, defaultMaxHeaderBytes)
 	if c.addressOf == nil {
 		c.addressOf = addressOf
 	}

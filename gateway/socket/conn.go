@@ -179,6 +179,9 @@ func (c *conn) startProtocol() {
 // errInsecure rejects a remote client that connects without TLS.
 var errInsecure = &wire.UpgradeError{Status: wire.StatusForbidden, Msg: session.Unencrypted.Reason}
 
+// errOverloaded rejects a large, incomplete handshake while MaxUnauthenticatedBytes is exceeded.
+var errOverloaded = &wire.UpgradeError{Status: wire.StatusUnavailable, Msg: "the server is overloaded; try again"}
+
 // upgrade handles a connection's first HTTP request, by opening a WebSocket or handing the connection to
 // the HTTP server. It returns the number of bytes consumed.
 func (c *conn) upgrade(b []byte) (n int, open bool) {
@@ -192,7 +195,10 @@ func (c *conn) upgrade(b []byte) (n int, open bool) {
 	case protocols == HTTP:
 		return len(b), c.handOffHTTP(protocols, b)
 	}
-	u, n, err := wire.ParseUpgrade(b)
+	u, n, err := wire.ParseUpgrade(b, s.cfg.MaxHeaderBytes)
+	if err == nil && n == 0 && len(b) > maxBytesUnderPressure && s.overMemoryBudget() {
+		err = errOverloaded
+	}
 	switch {
 	case err == nil && n == 0:
 		return 0, true

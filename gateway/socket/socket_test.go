@@ -31,7 +31,8 @@ func TestWebSocket_Handshake(t *testing.T) {
 		"no upgrade":           {"GET " + wire.SocketPath + " HTTP/1.1\r\nHost: example.com\r\n\r\n", 426},
 		"another method":       {"POST / HTTP/1.1\r\n\r\n", 405},
 		"no HTTP":              {"\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03", 405},
-		"a header without end": {request + "X: " + strings.Repeat("x", wire.MaxHeaderBytes), 431},
+		"a header without end": {request + "X: " + strings.Repeat("x", defaultMaxHeaderBytes), 431},
+		"large cookies":        {header("Cookie: a=" + strings.Repeat("x", 60<<10)), 101},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := fx.dial()

@@ -14,8 +14,8 @@ import (
 // lock out new clients either. Loopback has no per-address limit, because all clients of a local proxy
 // share that address.
 
-// maxBytesUnderPressure limits a connection's first message while MaxUnauthenticatedBytes is exceeded. It
-// fits a token and a typical user's channels.
+// maxBytesUnderPressure limits an incomplete handshake or first message while MaxUnauthenticatedBytes is
+// exceeded. It fits a token and a typical user's channels.
 const maxBytesUnderPressure = 4 << 10
 
 // addressOf returns the address or network to which MaxPerAddress applies. The zero

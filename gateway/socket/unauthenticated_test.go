@@ -229,6 +229,21 @@ func TestUnauthenticated_ShareMemoryBudget(t *testing.T) {
 	waitFor(t, "the bytes of the fragments", func() bool { return fx.server.unauthenticatedBytes.Load() >= 15<<10 })
 }
 
+func TestUnauthenticated_HandshakesShareMemoryBudget(t *testing.T) {
+	t.Parallel()
+	fx := newFixture(t, func(c *Config) { c.MaxUnauthenticatedBytes = 10 << 10 })
+	incomplete := []byte(request + "Cookie: a=" + strings.Repeat("x", 12<<10))
+	hoarder := fx.dial()
+	hoarder.write(incomplete)
+	waitFor(t, "the bytes of the incomplete handshake", func() bool { return fx.server.unauthenticatedBytes.Load() > 10<<10 })
+	refused := fx.dial()
+	refused.write(incomplete)
+	if status := refused.response(); status != 503 {
+		t.Errorf("the status is %d, want 503", status)
+	}
+	fx.welcome("small", "")
+}
+
 func TestWebSocket_Pings(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)

@@ -21,11 +21,11 @@ func FuzzUpgrade(f *testing.F) {
 	f.Add([]byte(request("GET /?cf_protocol=protobuf HTTP/1.1", "Sec-WebSocket-Protocol: a, centrifuge-json", "Origin: x")), uint16(100))
 	f.Add([]byte("POST / HTTP/1.1\r\n\r\n"), uint16(2))
 	f.Fuzz(func(t *testing.T, b []byte, cut uint16) {
-		u, n, err := ParseUpgrade(b)
-		if n > len(b) || n > MaxHeaderBytes {
+		u, n, err := ParseUpgrade(b, testHeaderBytes)
+		if n > len(b) || n > testHeaderBytes {
 			t.Fatalf("%d bytes consumed of %d", n, len(b))
 		}
-		early, m, earlyErr := ParseUpgrade(b[:min(int(cut), len(b))])
+		early, m, earlyErr := ParseUpgrade(b[:min(int(cut), len(b))], testHeaderBytes)
 		switch {
 		case earlyErr != nil && (err == nil || err.Error() != earlyErr.Error()):
 			t.Fatalf("refused early with %v, later %v", earlyErr, err)

@@ -16,8 +16,6 @@ const SocketPath = "/connection/websocket"
 const ProxyAdvice = "a proxy must use HTTP/1.1 and forward the Upgrade and Connection headers (see deploy/nginx.conf)"
 
 const (
-	// MaxHeaderBytes limits the size of an upgrade request. Browsers send about 600 bytes, mostly cookies.
-	MaxHeaderBytes = 8 << 10
 	// maxHeaderLines limits the number of headers in an upgrade request, to bound parsing work.
 	maxHeaderLines = 100
 
@@ -91,18 +89,18 @@ var (
 
 // ParseUpgrade parses the WebSocket handshake request at the start of b (RFC 6455 §4.2.1). n is the
 // request's size, and frames may follow it in b. If the request is incomplete, n is 0 and err is nil. Any
-// error is an *UpgradeError.
-func ParseUpgrade(b []byte) (u Upgrade, n int, err error) {
+// error is an *UpgradeError. A request of more than maxBytes is rejected.
+func ParseUpgrade(b []byte, maxBytes int) (u Upgrade, n int, err error) {
 	if _, n, _ := ParseProxyHeader(b); n > 0 && len(b) > 0 {
 		return u, 0, refuse(StatusForbidden, "the PROXY protocol is only accepted from trusted proxies; the operator can add this address to trusted_proxies")
 	}
 	if begun := min(len(b), len(method)); !bytes.Equal(b[:begun], method[:begun]) {
 		return u, 0, refuse(StatusMethod, "this port only accepts WebSocket connections: the method must be GET")
 	}
-	end := bytes.Index(b[:min(len(b), MaxHeaderBytes)], headerEnd)
+	end := bytes.Index(b[:min(len(b), maxBytes)], headerEnd)
 	switch {
-	case end < 0 && len(b) >= MaxHeaderBytes:
-		return u, 0, refuse(StatusHeaderTooLarge, "the request headers must be at most %d bytes", MaxHeaderBytes)
+	case end < 0 && len(b) >= maxBytes:
+		return u, 0, refuse(StatusHeaderTooLarge, "the request headers must be at most %d bytes", maxBytes)
 	case end < 0:
 		return u, 0, nil
 	}

@@ -10,6 +10,8 @@ import (
 	"testing"
 )
 
+const testHeaderBytes = 8 << 10
+
 // request returns a valid request with changes: a line is replaced ("Name: value"),
 // removed ("Name") or added ("+Name: value").
 func request(line string, changes ...string) string {
@@ -45,7 +47,7 @@ const goodLine = "GET /connection/websocket?x=1 HTTP/1.1"
 func TestUpgrade(t *testing.T) {
 	const frames = "\x81\x85frames follow the header at once"
 	req := request(goodLine, "Origin: https://app.example")
-	u, n, err := ParseUpgrade([]byte(req + frames))
+	u, n, err := ParseUpgrade([]byte(req+frames), testHeaderBytes)
 	if err != nil || n != len(req) {
 		t.Fatalf("ParseUpgrade = %d, %v, want %d bytes", n, err, len(req))
 	}
@@ -58,7 +60,7 @@ func TestUpgrade(t *testing.T) {
 		t.Errorf("response %q, want %q", got, want)
 	}
 	for i := range len(req) {
-		if _, n, err := ParseUpgrade([]byte(req[:i])); n != 0 || err != nil {
+		if _, n, err := ParseUpgrade([]byte(req[:i]), testHeaderBytes); n != 0 || err != nil {
 			t.Fatalf("the first %d bytes: %d, %v; want more to be awaited", i, n, err)
 		}
 	}
@@ -85,7 +87,7 @@ func TestUpgrade_ChoosesProtocol(t *testing.T) {
 		if c.offer != "" {
 			changes = append(changes, "Sec-WebSocket-Protocol: "+c.offer)
 		}
-		u, _, err := ParseUpgrade([]byte(request("GET /ws"+c.query+" HTTP/1.1", changes...)))
+		u, _, err := ParseUpgrade([]byte(request("GET /ws"+c.query+" HTTP/1.1", changes...)), testHeaderBytes)
 		if err != nil || u.Protocol != c.want {
 			t.Errorf("query %q, offer %q: %v, %v, want %v", c.query, c.offer, u.Protocol, err, c.want)
 			continue
@@ -107,7 +109,7 @@ func TestUpgrade_Valid(t *testing.T) {
 		"extensions, without them":    request(goodLine, "Sec-WebSocket-Extensions: permessage-deflate"),
 		"an empty body":               request(goodLine, "Content-Length: 0"),
 	} {
-		if _, n, err := ParseUpgrade([]byte(req)); err != nil || n != len(req) {
+		if _, n, err := ParseUpgrade([]byte(req), testHeaderBytes); err != nil || n != len(req) {
 			t.Errorf("%s: %d, %v", name, n, err)
 		}
 	}
@@ -147,10 +149,10 @@ func TestUpgrade_Invalid(t *testing.T) {
 		"a zero byte":              {request(goodLine, "X: \x00"), StatusBadRequest},
 		"an unknown format":        {request("GET /?format=xml HTTP/1.1"), StatusBadRequest},
 		"too many lines":           {request(goodLine, "X: y"+strings.Repeat("\r\nX: y", maxHeaderLines)), StatusHeaderTooLarge},
-		"a header without end":     {goodLine + "\r\nX: " + strings.Repeat("y", MaxHeaderBytes), StatusHeaderTooLarge},
-		"a header that is too big": {request(goodLine, "X: "+strings.Repeat("y", MaxHeaderBytes)), StatusHeaderTooLarge},
+		"a header without end":     {goodLine + "\r\nX: " + strings.Repeat("y", testHeaderBytes), StatusHeaderTooLarge},
+		"a header that is too big": {request(goodLine, "X: "+strings.Repeat("y", testHeaderBytes)), StatusHeaderTooLarge},
 	} {
-		_, _, err := ParseUpgrade([]byte(c.req))
+		_, _, err := ParseUpgrade([]byte(c.req), testHeaderBytes)
 		var refusal *UpgradeError
 		if !errors.As(err, &refusal) || refusal.Status != c.status {
 			t.Errorf("%s: %v, want status %d", name, err, c.status)

@@ -104,7 +104,7 @@ func newSocketServer(cfg config.Config, hub *session.Hub, tls *certs.Source, pro
 		TLS: tls.Config(), Insecure: cfg.Listen.Insecure, Shared: cfg.Listen.Shared,
 		MaxConnections: cfg.MaxConnections, FileReserve: reserve,
 		MaxPerAddress: cfg.MaxConnectionsPerAddress, MaxUnauthenticated: cfg.MaxUnauthenticated, Proxies: proxies,
-		Now: monotonicNow, Log: log, Metrics: metrics,
+		MaxHeaderBytes: cfg.HTTP.MaxHeaderBytes, Now: monotonicNow, Log: log, Metrics: metrics,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("socket listener: %w", err)
