@@ -8,10 +8,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"net/url"
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -39,6 +41,9 @@ type S3Config struct {
 	Prefix string `toml:"prefix"`
 	// Region is the bucket's region. It defaults to the region in an AWS URL, and otherwise to us-east-1.
 	Region string `toml:"region"`
+	// VirtualHosted puts the bucket in the host name instead of the path, which stores such as Tencent COS
+	// require. Amazon S3, Google Cloud Storage and Alibaba OSS are detected without it.
+	VirtualHosted bool `toml:"virtual_hosted"`
 	// AccessKey is the access key ID. It needs permission to put, get, delete and list objects in the
 	// bucket.
 	AccessKey string `toml:"access_key"`
@@ -68,6 +73,7 @@ func (c S3Config) Validate() error {
 	need(err == nil && u.Hostname() != "" && (u.Scheme == "https" || u.Scheme == "http") &&
 		strings.EqualFold(strings.TrimSuffix(c.URL, "/"), u.Scheme+"://"+u.Host),
 		"url must be an endpoint such as https://s3.example.com, without credentials, a bucket or a path")
+	need(err != nil || !c.VirtualHosted || net.ParseIP(u.Hostname()) == nil, "virtual_hosted requires a host name in url, not an IP address")
 	need(s3utils.CheckValidBucketNameStrict(c.Bucket) == nil, "bucket must be 3 to 63 lowercase letters, digits, dots or hyphens")
 	need(validPrefix.MatchString(c.Prefix), "prefix must be a path such as kith/files, using only letters, digits, dots, hyphens and underscores")
 	need(c.AccessKey != "", "access_key is required")
@@ -106,13 +112,18 @@ func newBucket(c S3Config, stall time.Duration) (Store, error) {
 		return nil, fmt.Errorf("s3: secret_key_file: %w", err)
 	}
 	u, _ := url.Parse(c.URL) // Checked by Validate.
+	lookup := minio.BucketLookupAuto
+	if c.VirtualHosted {
+		lookup = minio.BucketLookupDNS
+	}
 	client, err := minio.NewCore(u.Host, &minio.Options{
 		Creds:  credentials.NewStaticV4(c.AccessKey, secret, ""),
 		Secure: u.Scheme == "https",
 		// Without a region, the client would look it up, which requires an extra permission.
-		Region:     cmp.Or(c.Region, s3utils.GetRegionFromURL(*u), "us-east-1"),
-		Transport:  newTransport(stall),
-		MaxRetries: attempts,
+		Region:       cmp.Or(c.Region, s3utils.GetRegionFromURL(*u), "us-east-1"),
+		Transport:    newTransport(stall),
+		MaxRetries:   attempts,
+		BucketLookup: lookup,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("s3: %w", err)
@@ -269,6 +280,10 @@ func (b *bucket) list(ctx context.Context, prefix string, yield func(name string
 	return wrapS3Error("list", ctx.Err())
 }
 
+// pathStyleRefusals lists the error codes of stores that require virtual-hosted addresses: Tencent COS,
+// Alibaba OSS, Huawei OBS and Volcengine TOS.
+var pathStyleRefusals = []string{"PathStyleDomainForbidden", "SecondLevelDomainForbidden", "VirtualHostDomainRequired", "InvalidPathAccess"}
+
 // wrapS3Error adds the action to err. It keeps only the status and code of an error response, because the
 // message may echo the request's key and signature.
 func wrapS3Error(action string, err error) error {
@@ -276,7 +291,11 @@ func wrapS3Error(action string, err error) error {
 		return nil
 	}
 	if answer, ok := errors.AsType[minio.ErrorResponse](err); ok {
-		return fmt.Errorf("s3: %s: the server returned %d %.64s", action, answer.StatusCode, answer.Code)
+		advice := ""
+		if slices.Contains(pathStyleRefusals, answer.Code) {
+			advice = "; set virtual_hosted = true in the S3 settings"
+		}
+		return fmt.Errorf("s3: %s: the server returned %d %.64s%s", action, answer.StatusCode, answer.Code, advice)
 	}
 	if request, ok := errors.AsType[*url.Error](err); ok {
 		err = request.Err

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
@@ -117,6 +119,24 @@ func TestS3_ErrorsContainNoSecrets(t *testing.T) {
 	}
 }
 
+func TestS3_VirtualHosted(t *testing.T) {
+	store := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path != "/"+abc {
+			http.Error(w, "<Error><Code>PathStyleDomainForbidden</Code></Error>", http.StatusForbidden)
+		}
+	}))
+	defer store.Close()
+	file := local(t, []byte("secret"))
+	must(t, os.Chmod(file, 0o600))
+	c := objects.S3Config{URL: store.URL, Bucket: "127", AccessKey: "key", SecretKeyFile: file}
+	if err := newBucket(t, c).Put(t.Context(), abc, file); !strings.Contains(fmt.Sprint(err), "virtual_hosted = true") {
+		t.Errorf("with the bucket in the path: error = %v, want one that names virtual_hosted", err)
+	}
+	// The bucket and the endpoint together form the store's address, so the test needs no DNS.
+	c.URL, c.VirtualHosted = strings.Replace(store.URL, "127.", "", 1), true
+	must(t, newBucket(t, c).Put(t.Context(), abc, file))
+}
+
 func TestS3_UsesOnlyItsPrefix(t *testing.T) {
 	server := objectstest.NewServer(t)
 	c := server.Config
@@ -148,6 +168,7 @@ func TestS3_ValidateOmitsValues(t *testing.T) {
 		{func(c *objects.S3Config) { c.URL = "https://key:hush%@s3.example.com" }, "url must"},
 		{func(c *objects.S3Config) { c.URL = "https://s3.example.com/kith" }, "url must"},
 		{func(c *objects.S3Config) { c.URL = "https://s3.example.com?hush" }, "url must"},
+		{func(c *objects.S3Config) { c.URL, c.VirtualHosted = "http://192.0.2.1", true }, "virtual_hosted requires"},
 		{func(c *objects.S3Config) { c.Bucket = "hush/" }, "bucket must"},
 		{func(c *objects.S3Config) { c.Prefix = "a/../hush" }, "prefix must"},
 		{func(c *objects.S3Config) { c.Prefix = "/a" }, "prefix must"},
