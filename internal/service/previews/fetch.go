@@ -9,36 +9,31 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/http/cookiejar"
 	"slices"
 	"strings"
 	"time"
 
+	"golang.org/x/net/publicsuffix"
+
 	"kith/actors/entity"
 )
 
-// These limits apply to a page, and again to its image.
+// The time and redirect limits apply to a page, and again to its image. Sizes apply both before and after
+// decompression.
 const (
-	fetchTimeout = 5 * time.Second
-	maxBodyBytes = 2 << 20 // both before and after decompression
-	maxRedirects = 3
+	fetchTimeout  = 5 * time.Second
+	maxRedirects  = 10 // as in Go's client; a refresh counts as one
+	maxPageBytes  = 2 << 20
+	maxImageBytes = 8 << 20 // fits most phone photos
 )
 
 // userAgent contains "bot", because many sites render their metadata only for crawlers.
 const userAgent = "Mozilla/5.0 (compatible; Kithbot; link preview)"
 
-// client returns an HTTP client that checks the address of every request, including redirects.
-func (s *Service) client(tenant entity.Tenant) *http.Client {
-	return &http.Client{
-		Transport: guardedTransport{s.Pool.Transport(uint32(tenant), false), s.Pool.Transport(uint32(tenant), true), s.PrivateHosts},
-		Timeout:   fetchTimeout,
-		CheckRedirect: func(req *http.Request, via []*http.Request) error {
-			if len(via) > maxRedirects {
-				return errors.New("too many redirects")
-			}
-			req.Header.Del("Referer")
-			return nil
-		},
-	}
+// transport checks the address of every request, including redirects.
+func (s *Service) transport(tenant entity.Tenant) http.RoundTripper {
+	return guardedTransport{s.Pool.Transport(uint32(tenant), false), s.Pool.Transport(uint32(tenant), true), s.PrivateHosts}
 }
 
 // guardedTransport reaches only privateHosts, and the web ports of public addresses. Other ports could
@@ -55,6 +50,8 @@ var (
 
 // RoundTrip implements http.RoundTripper.
 func (t guardedTransport) RoundTrip(req *http.Request) (*http.Response, error) {
+	req = req.Clone(req.Context())
+	req.URL.RawQuery = escapeQuery(req.URL.RawQuery)
 	port := cmp.Or(req.URL.Port(), defaultPorts[req.URL.Scheme])
 	address := net.JoinHostPort(req.URL.Hostname(), port)
 	switch {
@@ -66,55 +63,115 @@ func (t guardedTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 	return t.public.RoundTrip(req)
 }
 
+// escapeQuery percent-encodes the bytes that browsers encode in a query (URL Standard, "special-query
+// percent-encode set"). net/url would send them as they are.
+func escapeQuery(query string) string {
+	var escaped []byte
+	for _, c := range []byte(query) {
+		if c <= ' ' || c > '~' || strings.IndexByte(`"'<>`, c) >= 0 {
+			escaped = fmt.Appendf(escaped, "%%%02X", c)
+		} else {
+			escaped = append(escaped, c)
+		}
+	}
+	return string(escaped)
+}
+
 // page is the content of a preview. Any field can be empty.
 type page struct {
 	title, description string
 	imageURL           string
 	image              []byte // not yet validated
+	refreshURL         string // set if the page only redirects to this URL
 }
 
-// fetchPage fetches an HTML page and its image. If address points to an image, it returns only that.
-func fetchPage(ctx context.Context, client *http.Client, address string) (p page, err error) {
-	readImage := func(_ *http.Response, body io.Reader) {
-		if data, err := io.ReadAll(body); err == nil && len(data) < maxBodyBytes {
-			p.image = data
-		}
+// fetchPage fetches an HTML page and its image. If address points to an image, it returns only that. Cookies
+// are kept only during the call.
+func fetchPage(ctx context.Context, transport http.RoundTripper, timeout time.Duration, address string) (page, error) {
+	jar, _ := cookiejar.New(&cookiejar.Options{PublicSuffixList: publicsuffix.List}) // It never fails.
+	fetch := func(address, accept string) (page, error) {
+		ctx, cancel := context.WithTimeout(ctx, timeout)
+		defer cancel()
+		return follow(ctx, &http.Client{Transport: transport, Jar: jar}, address, accept)
 	}
-	err = get(ctx, client, address, "text/html,*/*;q=0.8", func(resp *http.Response, body io.Reader) {
-		switch contentType := strings.ToLower(resp.Header.Get("Content-Type")); {
-		case strings.HasPrefix(contentType, "image/"):
-			readImage(resp, body)
-		case contentType == "" || strings.Contains(contentType, "html"):
-			p = parsePage(body, contentType, resp.Request.URL)
-		}
-	})
+	p, err := fetch(address, "text/html,*/*;q=0.8")
 	if p.imageURL != "" {
-		_ = get(ctx, client, p.imageURL, "image/jpeg,image/png,image/webp,image/gif", readImage) // The preview is useful without its image.
+		image, _ := fetch(p.imageURL, acceptImage) // The preview is useful without its image.
+		p.image = image.image
 	}
 	return p, err
 }
 
-// get requests address, and passes a successful response to read. The body ends after maxBodyBytes.
-func get(ctx context.Context, client *http.Client, address, accept string, read func(*http.Response, io.Reader)) error {
+const acceptImage = "image/jpeg,image/png,image/webp,image/gif"
+
+var errTooManyRedirects = errors.New("too many redirects")
+
+// follow requests address, and follows redirects and refreshes.
+func follow(ctx context.Context, client *http.Client, address, accept string) (page, error) {
+	redirects := 0
+	client.CheckRedirect = func(req *http.Request, _ []*http.Request) error {
+		redirects++
+		if redirects > maxRedirects {
+			return errTooManyRedirects
+		}
+		req.Header.Del("Referer")
+		return nil
+	}
+	for ; redirects <= maxRedirects; redirects++ {
+		p, err := get(ctx, client, address, accept)
+		if p.refreshURL == "" {
+			return p, err
+		}
+		address = p.refreshURL
+	}
+	return page{}, errTooManyRedirects
+}
+
+// get requests and reads one page or image.
+func get(ctx context.Context, client *http.Client, address, accept string) (page, error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
 	if err != nil {
-		return err
+		return page{}, err
 	}
 	req.Header = http.Header{"User-Agent": {userAgent}, "Accept": {accept}, "Accept-Encoding": {"gzip"}}
 	resp, err := client.Do(req)
 	if err != nil {
-		return err
+		return page{}, err
 	}
 	defer resp.Body.Close() //nolint:errcheck // The body is only read.
-	if resp.StatusCode != http.StatusOK {
-		return fmt.Errorf("status %d", resp.StatusCode)
-	}
-	body := io.LimitReader(resp.Body, maxBodyBytes)
-	if resp.Header.Get("Content-Encoding") == "gzip" {
-		if body, err = gzip.NewReader(body); err != nil {
-			return err
+	switch contentType := strings.ToLower(resp.Header.Get("Content-Type")); {
+	case resp.StatusCode != http.StatusOK:
+		return page{}, fmt.Errorf("status %d", resp.StatusCode)
+	case accept == acceptImage || strings.HasPrefix(contentType, "image/"):
+		return readImage(resp)
+	case contentType == "" || strings.Contains(contentType, "html"):
+		body, err := limitedBody(resp, maxPageBytes)
+		if err != nil {
+			return page{}, err
 		}
+		return parsePage(body, resp.Header, resp.Request.URL), nil
 	}
-	read(resp, io.LimitReader(body, maxBodyBytes))
-	return nil
+	return page{}, nil
+}
+
+func readImage(resp *http.Response) (page, error) {
+	body, err := limitedBody(resp, maxImageBytes+1)
+	if err != nil {
+		return page{}, err
+	}
+	data, err := io.ReadAll(body)
+	if err != nil || len(data) > maxImageBytes {
+		return page{}, err
+	}
+	return page{image: data}, nil
+}
+
+// limitedBody returns the decompressed body of a response, which ends after maxBytes.
+func limitedBody(resp *http.Response, maxBytes int64) (io.Reader, error) {
+	body := io.LimitReader(resp.Body, maxBytes)
+	if resp.Header.Get("Content-Encoding") != "gzip" {
+		return body, nil
+	}
+	plain, err := gzip.NewReader(body)
+	return io.LimitReader(plain, maxBytes), err
 }

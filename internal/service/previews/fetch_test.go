@@ -8,7 +8,9 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/url"
+	"strconv"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/iotest"
 	"time"
@@ -20,6 +22,7 @@ import (
 func TestParsePage(t *testing.T) {
 	const gbk = "<title>\xc4\xe3\xba\xc3</title>"
 	padding := "<!--" + strings.Repeat(" ", 2000) + "-->"
+	large := strings.Repeat("a", 1_200_000)
 	base, _ := url.Parse("https://site.example/a/b")
 	for _, c := range []struct{ name, contentType, html, want string }{
 		{"Open Graph wins", "", `<title>T</title><meta property="og:title" content="A &amp; B"/><meta property="og:description" content="D">` +
@@ -34,25 +37,38 @@ func TestParsePage(t *testing.T) {
 		{"undeclared GBK", "text/html", gbk, "||"},
 		{"control characters", "text/html; charset=utf-8", "<title>a\u202eb\x01c\xff</title>", "abc||"},
 		{"long title", "", "<title>" + strings.Repeat("я", 201) + "</title>", strings.Repeat("я", 199) + "…||"},
+		{"og:image:url", "", `<meta property=og:image:url content=/i>`, "||https://site.example/i"},
+		{"og:image:secure_url", "", `<meta property=og:image:secure_url content=/i>`, "||https://site.example/i"},
+		{"twitter:image:src", "", `<meta name=twitter:image:src content=/i>`, "||https://site.example/i"},
+		{"a line break in a URL", "", "<meta property=og:image content='/a\n b.png'>", "||https://site.example/a%20b.png"},
+		{"Open Graph after a title", "", `<title>Site</title><body><meta property=og:title content=T><meta property=og:image content=/i>`, "T||https://site.example/i"},
+		{"only the image in the body", "", `<meta property=og:title content=T><body><meta property=og:image content=/i>`, "T||https://site.example/i"},
+		{"titles of icons", "", `<body><svg><svg></svg><title>Menu icon</title></svg><svg/><svg><title/></svg><title>T</title>`, "T||"},
+		{"a large style", "", "<style>" + large + "</style><title>T</title>", "T||"},
+		{"a large attribute", "", "<link href='data:" + large + "'><title>T</title>", "T||"},
+		{"a UTF-8 mark and a wrong header", "text/html; charset=iso-8859-1", "\ufeff<title>Fähre</title>", "Fähre||"},
+		{"a UTF-8 mark and a wrong tag", "", "\ufeff<meta charset=gbk><title>Fähre</title>", "Fähre||"},
+		{"a UTF-16 mark", "text/html; charset=utf-8", "\xff\xfe<\x00t\x00i\x00t\x00l\x00e\x00>\x00\xe4\x00", "ä||"},
+		{"UTF-8 declared as UTF-16", "", `<meta charset="utf-16"><title>Fähre</title>`, "Fähre||"},
+		{"an unknown charset in the header", "text/html; charset=none", gbk + "<meta charset=gbk>", "你好||"},
 		{"no metadata", "", "<p>Hello", "||"},
 	} {
 		interrupted := io.MultiReader(strings.NewReader(c.html), iotest.ErrReader(io.ErrUnexpectedEOF))
-		p := parsePage(interrupted, c.contentType, base)
+		p := parsePage(interrupted, http.Header{"Content-Type": {c.contentType}}, base)
 		if got := p.title + "|" + p.description + "|" + p.imageURL; got != c.want {
 			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
 		}
 	}
 }
 
-// startSite starts a site, and returns a function that fetches one of its pages. The client has no timeout,
+// startSite starts a site, and returns a function that fetches one of its pages. The timeout is long,
 // so only the other limits can end a fetch.
 func startSite(t *testing.T, serve http.HandlerFunc) func(path string) (page, error) {
 	site, pool := httptest.NewServer(serve), outbound.NewPool()
 	t.Cleanup(site.Close)
 	t.Cleanup(pool.Close)
-	client := New(Deps{Config: Config{PrivateHosts: []string{site.Listener.Addr().String()}}, Pool: pool}).client(1)
-	client.Timeout = 0
-	return func(path string) (page, error) { return fetchPage(t.Context(), client, site.URL+path) }
+	transport := New(Deps{Config: Config{PrivateHosts: []string{site.Listener.Addr().String()}}, Pool: pool}).transport(1)
+	return func(path string) (page, error) { return fetchPage(t.Context(), transport, time.Hour, site.URL+path) }
 }
 
 func TestFetch_EndlessPageAndImage(t *testing.T) {
@@ -81,13 +97,91 @@ func TestFetch_LimitsRedirects(t *testing.T) {
 			http.Redirect(w, r, shorter, http.StatusFound)
 			return
 		}
+		if shorter, ok := strings.CutSuffix(r.URL.Path, "r"); ok {
+			_, _ = fmt.Fprintf(w, `<title>Redirecting...</title><meta http-equiv="refresh" content="0;URL=%s">`, shorter)
+			return
+		}
 		_, _ = fmt.Fprintf(w, "<title>Arrived%s</title>", r.Referer())
 	})
-	if p, err := fetch("/xxx"); p.title != "Arrived" {
-		t.Errorf("after 3 redirects: got title %q, error %v", p.title, err)
+	for _, hops := range []string{"xxxxxxxxxx", "xxrxxrxxrr"} {
+		if p, err := fetch("/" + hops); p.title != "Arrived" {
+			t.Errorf("after 10 redirects: got title %q, error %v", p.title, err)
+		}
+		if _, err := fetch("/" + hops[9:] + hops); !errors.Is(err, errTooManyRedirects) {
+			t.Errorf("after 11 redirects: got error %v", err)
+		}
 	}
-	if _, err := fetch("/xxxx"); err == nil {
-		t.Error("followed 4 redirects")
+}
+
+func TestFetch_FollowsRefresh(t *testing.T) {
+	fetch := startSite(t, func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/next" {
+			_, _ = io.WriteString(w, "<title>Target</title>")
+			return
+		}
+		w.Header().Set("Refresh", r.FormValue("header"))
+		_, _ = io.WriteString(w, "<title>Own</title>"+r.FormValue("html"))
+	})
+	tag := func(content string) string {
+		return "html=" + url.QueryEscape(`<meta http-equiv="Refresh" content="`+content+`">`)
+	}
+	for query, want := range map[string]string{
+		tag("0;URL=/next"): "Target", tag("3 ; url = 'next' "): "Target", tag("0.5,/next"): "Target", "header=0,/next": "Target",
+		tag("5"): "Own", tag("600;url=/next"): "Own", tag("0;url=#top"): "Own", tag("0;url=app://next"): "Own",
+		tag("0;url=/next") + url.QueryEscape("<meta property=og:title content=Card>"): "Card",
+	} {
+		if p, err := fetch("/?" + query); p.title != want {
+			t.Errorf("%s: got title %q, error %v; want %q", query, p.title, err, want)
+		}
+	}
+}
+
+func TestFetch_KeepsCookiesForOneFetch(t *testing.T) {
+	var withoutCookie atomic.Int32
+	fetch := startSite(t, func(w http.ResponseWriter, r *http.Request) {
+		if _, err := r.Cookie("seen"); err != nil {
+			withoutCookie.Add(1)
+			http.SetCookie(w, &http.Cookie{Name: "seen", Value: "1", MaxAge: 3600})
+			http.Redirect(w, r, "/", http.StatusFound)
+			return
+		}
+		_, _ = io.WriteString(w, "<title>Page</title><meta property=og:image content=/image>")
+	})
+	for want := int32(1); want <= 2; want++ {
+		if p, err := fetch("/"); p.title != "Page" || withoutCookie.Load() != want {
+			t.Errorf("fetch %d: got title %q, error %v, %d requests without a cookie", want, p.title, err, withoutCookie.Load())
+		}
+	}
+}
+
+func TestFetch_EscapesQueries(t *testing.T) {
+	fetch := startSite(t, func(w http.ResponseWriter, r *http.Request) {
+		switch r.URL.Path {
+		case "/":
+			w.Header().Set("Location", "/page?from=a b")
+			w.WriteHeader(http.StatusFound)
+		case "/page":
+			_, _ = io.WriteString(w, `<html><meta property=og:image content="/i.png?title=High tide&amp;a=ä%21">`)
+		default:
+			_, _ = io.WriteString(w, r.URL.RawQuery)
+		}
+	})
+	const want = "title=High%20tide&a=%C3%A4%21"
+	if p, err := fetch("/"); string(p.image) != want {
+		t.Errorf("the image's query is %q (%v), want %q", p.image, err, want)
+	}
+}
+
+func TestFetch_LimitsImages(t *testing.T) {
+	fetch := startSite(t, func(w http.ResponseWriter, r *http.Request) {
+		size, _ := strconv.Atoi(r.URL.RawQuery)
+		w.Header().Set("Content-Type", "image/png")
+		_, _ = w.Write(make([]byte, size))
+	})
+	for size, want := range map[int]int{8 << 20: 8 << 20, 8<<20 + 1: 0} {
+		if p, err := fetch("/?" + strconv.Itoa(size)); len(p.image) != want {
+			t.Errorf("an image of %d bytes: got %d (%v), want %d", size, len(p.image), err, want)
+		}
 	}
 }
 
@@ -99,12 +193,15 @@ func TestFetch_RejectsPrivateAddresses(t *testing.T) {
 			http.Redirect(w, r, to, http.StatusFound)
 			return
 		}
+		w.Header().Set("Refresh", r.FormValue("refresh"))
 		_, _ = fmt.Fprintf(w, "<title>Public</title><meta property=og:image content=%q>", private.URL)
 	})
 	for _, to := range []string{"http://127.0.0.1/", "https://localhost/", "http://169.254.169.254/", "http://[::ffff:10.0.0.1]/"} {
-		_, err := fetch("/?to=" + url.QueryEscape(to))
-		if label, _ := outbound.Classify(err); label != outbound.NotPublic {
-			t.Errorf("redirect to %s: got error %v", to, err)
+		for _, how := range []string{"to=", "refresh=0,"} {
+			_, err := fetch("/?" + how + url.QueryEscape(to))
+			if label, _ := outbound.Classify(err); label != outbound.NotPublic {
+				t.Errorf("%s%s: got error %v", how, to, err)
+			}
 		}
 	}
 	for _, to := range []string{private.URL, "http://site.example:6379/", "file:///etc/passwd"} {

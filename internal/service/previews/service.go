@@ -24,7 +24,7 @@ import (
 )
 
 const (
-	// maxFetches limits a node's concurrent fetches, each of which can hold a few times maxBodyBytes.
+	// maxFetches limits a node's concurrent fetches, each of which can hold a few times maxImageBytes.
 	maxFetches = 32
 	// maxUserFetches limits one user's concurrent fetches, so that no user can occupy every slot.
 	maxUserFetches = 3
@@ -107,7 +107,7 @@ func (s *Service) Answer(from *httpapi.RequestInfo, req proto.Message) (proto.Me
 	defer release()
 
 	// The cause of a failure would reveal private host names to the caller, and the URL in a log.
-	p, _ := fetchPage(s.ctx, s.client(who.Tenant), address)
+	p, _ := fetchPage(s.ctx, s.transport(who.Tenant), fetchTimeout, address)
 	link := &pb.Link{Url: address, Title: p.title, Description: p.description}
 	if p.image != nil {
 		if ref, file, err := s.Files.StoreReduced(who, "link-preview", p.image); err == nil {
