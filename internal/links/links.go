@@ -1,29 +1,113 @@
-package publicpages
+// Package links finds URLs and email addresses in plain text.
+//
+// web/src/messages/links.ts ends a link at the same place. Both are tested with testdata/links.json.
+package links
 
 import (
+	"cmp"
+	"net/netip"
 	"regexp"
+	"slices"
 	"strings"
 	"unicode"
+	"unicode/utf8"
+
+	"golang.org/x/net/idna"
+	"golang.org/x/net/publicsuffix"
 )
 
-// web/src/messages/links.ts applies the same rules. Both are tested with testdata/links.json.
+// A Link is the byte range of a URL or an email address in a text.
+type Link struct {
+	From, To int
+	IsEmail  bool
+}
 
-// linkStart matches a link up to its port. The groups are the link and its host, without "www.".
-// A host name has at most 253 characters (RFC 1035).
-var linkStart = regexp.MustCompile(`(?i)(?:^|[^a-z0-9@/])((?:https?://(?:[\w.:%+~-]+@)?(?:www\.)?|www\.)` +
+// maxHostChars limits a host name (RFC 1035). urlStart has the same limit.
+const maxHostChars = 253
+
+// urlStart matches a URL up to its port. The groups are the URL and its host, without "www.".
+var urlStart = regexp.MustCompile(`(?i)(?:^|[^a-z0-9@/])((?:(?:https?|ftp)://(?:[\w.:%+~-]+@)?(?:www\.)?|www\.)` +
 	`([\pL\pN](?:\.?[\pL\pM\pN_-]){0,252}|\[[0-9a-f:.]+\])(?::\d+)?)`)
 
-// findLink returns the byte range of the first link in text.
-func findLink(text string) (from, to int, found bool) {
-	m := linkStart.FindStringSubmatchIndex(text)
+// label matches a part of a host name in one writing system, so that it excludes adjacent Chinese text.
+const label = `(?:[\p{Latin}\d]+(?:-+[\p{Latin}\d]+)*|[\p{Cyrillic}\d]+(?:-+[\p{Cyrillic}\d]+)*|[^\PL\p{Latin}\p{Cyrillic}]+)`
+
+// bareStart matches a possible address without a scheme. The groups are an email's local part, the host and the port.
+var bareStart = regexp.MustCompile(`([\w.+-]+@)?((?:` + label + `\.)+` + label + `)(:\d+)?`)
+
+// FindURL returns the first URL in text that starts with "http://", "https://", "ftp://" or "www.".
+func FindURL(text string) (link Link, found bool) {
+	m := urlStart.FindStringSubmatchIndex(text)
 	if m == nil {
-		return 0, 0, false
+		return Link{}, false
 	}
-	from, to = m[2], m[3]
 	if end := m[4] + hostLength(text[m[4]:m[5]]); end < m[5] {
-		return from, end, true
+		return Link{From: m[2], To: end}, true
 	}
-	return from, to + pathLength(text[to:]), true
+	return Link{From: m[2], To: m[3] + pathLength(text[m[3]:])}, true
+}
+
+// FindAll returns the links in text, in order. Besides those of FindURL, it finds email addresses, and URLs
+// that start with an IPv4 address or with a host that has a real top-level domain.
+func FindAll(text string) (all []Link) {
+	candidates := append(findEach(text, FindURL), findEach(text, findBare)...)
+	slices.SortStableFunc(candidates, func(a, b Link) int { return cmp.Compare(a.From, b.From) })
+	for _, link := range candidates {
+		if len(all) == 0 || all[len(all)-1].To <= link.From {
+			all = append(all, link)
+		}
+	}
+	return all
+}
+
+func findEach(text string, findFirst func(string) (Link, bool)) (all []Link) {
+	for done := 0; ; done = all[len(all)-1].To {
+		link, found := findFirst(text[done:])
+		if !found {
+			return all
+		}
+		all = append(all, Link{done + link.From, done + link.To, link.IsEmail})
+	}
+}
+
+// findBare returns the first email address, or URL without a scheme.
+func findBare(text string) (link Link, found bool) {
+	for done := 0; ; {
+		m := bareStart.FindStringSubmatchIndex(text[done:])
+		if m == nil {
+			return Link{}, false
+		}
+		from, hostEnd, to := done+m[0], done+m[5], done+m[1]
+		host, isEmail := text[done+m[4]:hostEnd], m[2] >= 0
+		switch {
+		case from > 0 && strings.IndexByte(`_/\#@`, text[from-1]) >= 0: // part of a name, path, hashtag or mention
+		case isEmail && endsWithWord(host):
+			return Link{from, hostEnd, true}, true
+		case !isEmail && isRealHost(host):
+			return Link{From: from, To: to + pathLength(text[to:])}, true
+		}
+		done = to
+	}
+}
+
+// endsWithWord reports whether the last label of host could be a top-level domain, unlike that of "react@18.2".
+func endsWithWord(host string) bool {
+	last := host[strings.LastIndexByte(host, '.')+1:]
+	first, size := utf8.DecodeRuneInString(last)
+	return unicode.IsLetter(first) && size < len(last)
+}
+
+// isRealHost reports whether host is an IP address or has a real top-level domain, unlike "notes.txt".
+func isRealHost(host string) bool {
+	if _, err := netip.ParseAddr(host); err == nil {
+		return true
+	}
+	if utf8.RuneCountInString(host) > maxHostChars {
+		return false
+	}
+	domain, err := idna.ToASCII(strings.ToLower(host))
+	suffix, icann := publicsuffix.PublicSuffix(domain)
+	return err == nil && (icann || strings.Contains(suffix, "."))
 }
 
 // hostLength returns the length of host up to the first change of writing system within a label, which
@@ -75,10 +159,13 @@ func pathLength(text string) (length int) {
 	return length
 }
 
-// isDelimiter reports whether a character ends a link. Apostrophes and the Persian zero-width
-// non-joiner do not, because they occur inside words.
+// isDelimiter reports whether a character ends a link. Apostrophes, hyphens, en dashes and zero-width
+// joiners do not, because they occur inside words.
 func isDelimiter(r rune) bool {
-	return unicode.In(r, unicode.White_Space, unicode.Cc, unicode.Bidi_Control) || strings.ContainsRune("<>\"`—…～〜＂\u200b", r) ||
-		r > unicode.MaxASCII && r != '’' && unicode.In(r, unicode.Terminal_Punctuation, unicode.Ps, unicode.Pe, unicode.Pi, unicode.Pf) ||
+	if r >= '\u2000' && r <= '\u206f' { // General Punctuation
+		return !strings.ContainsRune("\u200c\u200d‐‑‒–’", r)
+	}
+	return unicode.In(r, unicode.White_Space, unicode.Cc, unicode.Bidi_Control) || strings.ContainsRune("<>\"`～〜＂", r) ||
+		r > unicode.MaxASCII && unicode.In(r, unicode.Terminal_Punctuation, unicode.Ps, unicode.Pe, unicode.Pi, unicode.Pf) ||
 		r >= '←' && unicode.Is(unicode.So, r)
 }

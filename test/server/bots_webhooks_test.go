@@ -111,6 +111,13 @@ func TestBotWebhooks_RunsMethodInResponse(t *testing.T) {
 	d.respond(200, fmt.Sprintf(`{"method":"sendMessage","chat_id":%d,"text":"pong"}`, d.Message.Chat.ID))
 	b.awaitPending(0)
 	s.clientFor(t, "ann").call("Messages.History", `{"conversation_id":%s,"after":%d}`, chat, seq).Want(t, 200, "pong")
+
+	s.SendText(t, "ann", chat, "photo")
+	e.next("photo").respond(200, strings.Repeat(" ", 600_000))
+	b.awaitPending(0)
+	wantContains(t, "the last error", b.webhookInfo().LastErrorMessage, "exceeds 256 KiB")
+
+	b.call("sendMessage", "{\"chat_id\":%d,\"text\":\"disk\r\n\t\x1b[31mfull\"}", d.Message.Chat.ID).Want(t, 200, `disk\r\n\t\u001b[31mfull`)
 }
 
 func TestBotWebhooks_RetriesInOrderWithoutRedirects(t *testing.T) {

@@ -47,6 +47,28 @@ func TestForm_ReadsFilesWithAnyName(t *testing.T) {
 	}
 }
 
+func TestForm_AcceptsUnescapedJSONStrings(t *testing.T) {
+	for source, want := range map[string]string{
+		"a\nb": "a\nb", "\t\r\n\x00\x1b[0m": "\t\r\n\x00\x1b[0m", `\"a\\` + "\n": "\"a\\\n",
+		`1\.5 \' \я \/`: `1.5 ' я /`, "a\\\nb": "a\nb", `\n\u00e9\\n`: "\né\\n",
+	} {
+		object := "{\n\t\"text\": \"" + source + "\"\n}"
+		for contentType, body := range map[string]string{
+			"application/json": `{"a":` + object + `}`, "application/x-www-form-urlencoded": "a=" + object,
+		} {
+			var p struct {
+				A struct {
+					Text string `json:"text"`
+				} `json:"a"`
+			}
+			f := newTestForm(t, &blockBudget{}, 1)
+			if err := errors.Join(f.readBytes(contentType, []byte(body)), f.decode(&p)); err != nil || p.A.Text != want {
+				t.Errorf("%s with %q: text = %q (%v), want %q", contentType, source, p.A.Text, err, want)
+			}
+		}
+	}
+}
+
 func TestForm_LimitsJSON(t *testing.T) {
 	var budget blockBudget
 	read := func(owner uint64, contentType, body string) (*form, error) {
@@ -55,7 +77,10 @@ func TestForm_LimitsJSON(t *testing.T) {
 			A struct{} `json:"a"`
 		}{}))
 	}
-	many := `{"x":[` + strings.Repeat(`{},`, maxJSONTokens) + `0]}`
+	if _, err := read(1, "application/json", `{"x":"`+strings.Repeat("\n", maxParamBytes/2)+`"}`); !errors.Is(err, errTooLarge) {
+		t.Errorf("too many control characters: got %v, want errTooLarge", err)
+	}
+	many := "{\"\n\":[" + strings.Repeat(`{},`, maxJSONTokens) + `0]}`
 	for contentType, body := range map[string]string{"application/json": many, "application/x-www-form-urlencoded": "a=" + many} {
 		if _, err := read(1, contentType, body); !errors.Is(err, errTooLarge) {
 			t.Errorf("%s with too many values: got %v, want errTooLarge", contentType, err)

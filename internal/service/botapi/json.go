@@ -4,7 +4,9 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
+	"strings"
 	"time"
 
 	"kith/actors/entity"
@@ -16,6 +18,8 @@ const (
 	maxJSONTokens = 40_000
 	// A request reserves one block for each jsonBlockBytes of JSON, up to maxJSONBlocks. Most need none.
 	jsonBlockBytes, maxJSONBlocks = 8 << 10, 12
+	// maxRepairedBytes limits a text after repairStrings, which turns a control character into six bytes.
+	maxRepairedBytes = 2 * maxParamBytes
 )
 
 // A jsonParser parses all JSON of one request, within the limits above.
@@ -36,6 +40,7 @@ func (p *jsonParser) unquote(value any) any {
 }
 
 func (p *jsonParser) parse(text []byte) (value any, err error) {
+	text = repairStrings(text)
 	if p.exceeded = p.reserve(text); p.exceeded != nil {
 		return nil, p.exceeded
 	}
@@ -49,7 +54,39 @@ func (p *jsonParser) parse(text []byte) (value any, err error) {
 	return value, nil
 }
 
+// repairStrings rewrites the strings that Telegram accepts although RFC 8259 does not. They come from scripts
+// that put a variable into a JSON template. It escapes control characters, and drops the backslash of an
+// unknown escape sequence. It stops early if the result exceeds maxRepairedBytes.
+func repairStrings(text []byte) []byte {
+	out := make([]byte, 0, len(text))
+	inString, escaped := false, false
+	for _, c := range text {
+		if len(out) > maxRepairedBytes {
+			break
+		}
+		switch {
+		case inString && c < ' ':
+			out = fmt.Appendf(out, `\u%04x`, c)
+		case escaped && strings.IndexByte(`"\bfnrtu`, c) >= 0:
+			out = append(out, '\\', c)
+		case inString && c == '\\':
+			escaped = true
+			continue
+		case c == '"':
+			inString = !inString
+			out = append(out, c)
+		default:
+			out = append(out, c)
+		}
+		escaped = false
+	}
+	return out
+}
+
 func (p *jsonParser) reserve(text []byte) error {
+	if len(text) > maxRepairedBytes {
+		return errTooLarge
+	}
 	for p.bytes += int64(len(text)); p.blocks < min(p.bytes/jsonBlockBytes, maxJSONBlocks); p.blocks++ {
 		if !p.budget.take(p.owner) {
 			return tooManyRequests(time.Second)

@@ -23,10 +23,17 @@ const (
 	maxWebhookReplyBytes = 256 << 10
 )
 
+var (
+	errWebhookReplyTooLarge = fmt.Errorf("the webhook's response was ignored because it exceeds %d KiB; call the method in a separate request",
+		maxWebhookReplyBytes>>10)
+	errWebhookReplyIncomplete = errors.New("the webhook's response was ignored because its body is incomplete")
+)
+
 // A webhookReply is the body of a webhook's successful response.
 type webhookReply struct {
 	contentType string
 	body        []byte
+	err         error // why the body was dropped
 }
 
 // deliver makes one attempt to deliver an update, and confirms it on success. ctx aborts only the HTTP request.
@@ -37,10 +44,12 @@ func (r *request) deliver(ctx context.Context, webhook *pb.BotWebhook, u *Update
 			return err
 		}
 		r.metrics.webhookAttempts.WithLabelValues("failed").Inc()
-		_, recordErr := callAs[*pb.RecordBotWebhookFailureResponse](r.Service, r.bot.caller, &pb.RecordBotWebhookFailureRequest{Reason: err.Error()})
-		return errors.Join(err, recordErr)
+		return errors.Join(err, r.recordWebhookFailure(err))
 	}
 	r.metrics.webhookAttempts.WithLabelValues("delivered").Inc()
+	if reply.err != nil {
+		_ = r.recordWebhookFailure(reply.err) // The status has confirmed the update, so it must not be sent again.
+	}
 	if len(reply.body) > 0 && r.reauthenticate() == nil {
 		_ = r.runWebhookReply(reply.contentType, reply.body) // As in Telegram, the bot cannot learn the result.
 	}
@@ -48,6 +57,12 @@ func (r *request) deliver(ctx context.Context, webhook *pb.BotWebhook, u *Update
 		return err
 	}
 	return r.confirmUpdates(uint64(u.UpdateID))
+}
+
+// recordWebhookFailure stores an error for getWebhookInfo.
+func (r *request) recordWebhookFailure(cause error) error {
+	_, err := callAs[*pb.RecordBotWebhookFailureResponse](r.Service, r.bot.caller, &pb.RecordBotWebhookFailureRequest{Reason: cause.Error()})
+	return err
 }
 
 // postUpdate sends an update without following redirects. getWebhookInfo shows its errors to the bot.
@@ -69,10 +84,15 @@ func (r *request) postUpdate(ctx context.Context, webhook *pb.BotWebhook, u *Upd
 		return webhookReply{}, webhookStatusError(resp.StatusCode)
 	}
 	body, err := io.ReadAll(io.LimitReader(resp.Body, maxWebhookReplyBytes+1))
-	if err != nil || len(body) > maxWebhookReplyBytes {
-		body = nil // The status has already confirmed the update.
+	switch {
+	case len(body) > maxWebhookReplyBytes:
+		return webhookReply{err: errWebhookReplyTooLarge}, nil
+	case err != nil && !errors.Is(ctx.Err(), context.Canceled):
+		return webhookReply{err: errWebhookReplyIncomplete}, nil
+	case err != nil:
+		return webhookReply{}, nil
 	}
-	return webhookReply{resp.Header.Get("Content-Type"), body}, nil
+	return webhookReply{contentType: resp.Header.Get("Content-Type"), body: body}, nil
 }
 
 func newWebhookRequest(ctx context.Context, webhook *pb.BotWebhook, u *Update) (*http.Request, error) {

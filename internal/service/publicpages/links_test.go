@@ -1,8 +1,7 @@
 package publicpages
 
 import (
-	_ "embed"
-	"encoding/json"
+	"slices"
 	"strings"
 	"testing"
 
@@ -10,15 +9,10 @@ import (
 	"kith/actors/pb"
 )
 
-// linkCases has texts with their links in ⟦brackets⟧. The web client's tests read it too.
-//
-//go:embed testdata/links.json
-var linkCases []byte
-
 func TestLinks_Boundaries(t *testing.T) {
-	var cases []string
-	if err := json.Unmarshal(linkCases, &cases); err != nil {
-		t.Fatal(err)
+	cases := []string{
+		"请打开⟦https://example.org⟧查看 (⟦www.example.org/a_(b)⟧).",
+		"example.org ftp://example.org https://ann@example.org ⟦https://example.com⟧",
 	}
 	for _, want := range cases {
 		got := ""
@@ -36,7 +30,7 @@ func TestLinks_Boundaries(t *testing.T) {
 
 func TestLinks_NeedTheRightToSendLinks(t *testing.T) {
 	for _, text := range []string{"看www.例子.测试", "www.пример.рф", "www.1.example", "WWW.x.example"} {
-		_, _, found := findLink(text)
+		found := slices.ContainsFunc(spans(&pb.Text{Text: text}), func(s span) bool { return s.Link != "" })
 		if needed := conversation.RequiredRights(pb.TextContent(text)).Has(pb.Right_SEND_LINKS); !found || !needed {
 			t.Errorf("%q: link = %v, right needed = %v, want both", text, found, needed)
 		}

@@ -13,6 +13,7 @@ import (
 
 	"kith/actors/pb"
 	"kith/internal/legal"
+	"kith/internal/links"
 )
 
 // A Language holds the translations and date formats for one locale.
@@ -66,11 +67,12 @@ func spans(text *pb.Text) (all []span) {
 func appendPlain(all []span, text string) []span {
 	done, next := 0, 0
 	for range (maxSpans - len(all)) / 2 {
-		from, to, found := findLink(text[next:])
+		l, found := links.FindURL(text[next:])
 		if !found {
 			break
 		}
-		from, next = next+from, next+to
+		from := next + l.From
+		next += l.To
 		link := text[from:next]
 		if strings.EqualFold(link[:len("www.")], "www.") {
 			link = "https://" + link

@@ -1,5 +1,5 @@
 // Finds links in plain text. For URLs with a scheme or "www.", the server applies the same rules in
-// internal/service/publicpages/links.go.
+// internal/links.
 
 import { LinkifyIt } from 'linkify-it';
 
@@ -8,11 +8,11 @@ const linkStart =
   /(?<![a-z0-9@/])(https?:\/\/(?:[\w.:%+~-]+@)?(?:www\.)?|www\.)([\p{L}\p{N}](?:\.?[\p{L}\p{M}\p{N}_-]){0,252}|\[[0-9a-f:.]+\])(?::\d+)?/giu;
 
 /**
- * Characters that end a link. Apostrophes and the Persian zero-width non-joiner are excluded, because they
- * occur inside words.
+ * Characters that end a link. Apostrophes, hyphens, en dashes and zero-width joiners are excluded, because
+ * they occur inside words.
  */
 const delimiter =
-  /[\s\p{Cc}\p{Bidi_Control}<>"`—…～〜＂\u200b]|(?![!-~’])[\p{Terminal_Punctuation}\p{Ps}\p{Pe}\p{Pi}\p{Pf}]|(?![!-\u218f])\p{So}/u;
+  /[\s\p{Cc}\p{Bidi_Control}<>"`～〜＂]|[\u2000-\u200b\u2014-\u2018\u201a-\u206f]|(?![!-~’])[\p{Terminal_Punctuation}\p{Ps}\p{Pe}\p{Pi}\p{Pf}]|(?![!-\u218f])\p{So}/u;
 
 /** Punctuation that is allowed inside a link but not at its end. */
 const trailing = /[.,;:!?'*([{]|(?![!-~])\p{P}/u;

@@ -7,21 +7,14 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"golang.org/x/net/idna"
-	"golang.org/x/net/publicsuffix"
+	"kith/internal/links"
 )
 
-const hostPattern = `(?:[\pL\pN-]+\.)+\pL{2,}`
-
-// candidate has one group for each of detectedTypes. isDetected checks the context of a match.
+// candidate matches a bot command, a mention or a hashtag. isDetected checks the context of a match.
+// A hashtag can contain the Persian zero-width non-joiner and the Catalan middle dot.
 var (
-	candidate = regexp.MustCompile(`((?i:https?|ftp)://[^<>"«»]+)` +
-		`|([\w.+-]+@` + hostPattern + `)` +
-		`|(` + hostPattern + `(?::\d+)?(?:[/?#][^<>"«»]*)?)` +
-		`|(/\w{1,64}(?:@\w{3,32})?)` +
-		`|(@\w{2,32})` +
-		`|(#[\pL\pM\pN_]+)`)
-	detectedTypes = []string{"url", "email", "url", "bot_command", "mention", "hashtag"}
+	candidate    = regexp.MustCompile(`/\w{1,64}(?:@\w{3,32})?|@\w{2,32}|#[\pL\pM\pN_\x{200c}·]+`)
+	typeByPrefix = map[byte]string{'/': "bot_command", '@': "mention", '#': "hashtag"}
 )
 
 // Detect returns the "bot_command", "url", "email", "mention" and "hashtag" entities of a text in order,
@@ -58,35 +51,33 @@ func detectInWord(word string, offset int) (found []Entity) {
 	if !strings.ContainsAny(strings.TrimRight(word, "."), "/@#.") { // Most words never reach the regexp.
 		return nil
 	}
-	for _, match := range candidate.FindAllStringSubmatchIndex(word, MaxEntities) {
-		kind := detectedTypes[slices.IndexFunc(match[2:], func(i int) bool { return i >= 0 })/2]
-		start, value := match[0], word[match[0]:match[1]]
-		if kind == "url" {
-			value = trimURL(value)
+	add := func(kind string, from, to int) {
+		found = append(found, Entity{kind, offset + units(word[:from]), units(word[from:to]), word[from:to]})
+	}
+	all := links.FindAll(word)
+	for _, link := range all[:min(len(all), MaxEntities)] {
+		kind := "url"
+		if link.IsEmail {
+			kind = "email"
 		}
-		before, _ := utf8.DecodeLastRuneInString(word[:start])
-		after, _ := utf8.DecodeRuneInString(word[start+len(value):])
-		if isDetected(kind, value, before, after) {
-			found = append(found, Entity{kind, offset + units(word[:start]), units(value), value})
+		add(kind, link.From, link.To)
+	}
+	for _, match := range candidate.FindAllStringIndex(word, MaxEntities) {
+		from, to := match[0], match[1]
+		kind := typeByPrefix[word[from]]
+		before, _ := utf8.DecodeLastRuneInString(word[:from])
+		after, _ := utf8.DecodeRuneInString(word[to:])
+		inLink := slices.ContainsFunc(all, func(l links.Link) bool { return l.From < to && from < l.To })
+		if !inLink && isDetected(kind, word[from:to], before, after) {
+			add(kind, from, to)
 		}
 	}
+	slices.SortFunc(found, Compare)
 	return found
-}
-
-// trimURL removes the punctuation that belongs to the sentence around a URL.
-func trimURL(url string) string {
-	if strings.Contains(url, "(") {
-		return strings.TrimRight(url, ".,:;!?'")
-	}
-	return strings.TrimRight(url, ".,:;!?')")
 }
 
 func isDetected(kind, value string, before, after rune) bool {
 	switch {
-	case kind == "url":
-		return strings.Contains(value, "://") || hasPublicSuffix(value)
-	case kind == "email":
-		return true
 	case isWordRune(before) || isWordRune(after):
 		return false
 	case kind == "bot_command":
@@ -95,16 +86,6 @@ func isDetected(kind, value string, before, after rune) bool {
 		return strings.ContainsFunc(value, unicode.IsLetter)
 	}
 	return true
-}
-
-// hasPublicSuffix reports whether a URL without a scheme has a real top-level domain, unlike "notes.txt".
-func hasPublicSuffix(url string) bool {
-	if end := strings.IndexAny(url, ":/?#"); end >= 0 {
-		url = url[:end]
-	}
-	domain, err := idna.ToASCII(strings.ToLower(url))
-	suffix, icann := publicsuffix.PublicSuffix(domain)
-	return err == nil && (icann || strings.Contains(suffix, "."))
 }
 
 func isWordRune(r rune) bool { return r == '_' || unicode.IsLetter(r) || unicode.IsNumber(r) }

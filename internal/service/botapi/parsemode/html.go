@@ -29,9 +29,9 @@ func HTML(input string) (string, []Entity, error) {
 		var err error
 		switch {
 		case kind == html.TextToken && !strings.Contains(raw, "<"):
-			b.write(characterReference.ReplaceAllStringFunc(raw, html.UnescapeString))
+			b.write(unescape(raw))
 		case kind == html.StartTagToken:
-			err = b.startTag(tokens.Token(), position)
+			err = b.startTag(parseTag(raw), position)
 		case kind == html.EndTagToken:
 			err = b.endTag(tokens.Token().Data, position)
 		case raw == "</>":
@@ -53,6 +53,17 @@ func HTML(input string) (string, []Entity, error) {
 		}
 	}
 	return b.result()
+}
+
+func unescape(s string) string {
+	return characterReference.ReplaceAllStringFunc(s, html.UnescapeString)
+}
+
+// parseTag parses a start tag, and leaves the character references in its attributes as they are.
+func parseTag(raw string) html.Token {
+	tokens := html.NewTokenizer(strings.NewReader(strings.ReplaceAll(raw, "&", "&amp;")))
+	tokens.Next()
+	return tokens.Token()
 }
 
 // invalidTag returns the error for a "<" that does not begin a supported tag.
@@ -89,7 +100,7 @@ func (b *builder) startTag(tag html.Token, position int) error {
 func attribute(tag html.Token, name string) string {
 	for _, a := range tag.Attr {
 		if a.Key == name {
-			return a.Val
+			return unescape(a.Val)
 		}
 	}
 	return ""

@@ -26,6 +26,8 @@ var (
 		{"<ins><del>a</></ins><b></b>", "a | underline 0 1 | strikethrough 0 1"},
 		{`<span class="tg-spoiler">a</span><tg-spoiler>b</tg-spoiler>`, "ab | spoiler 0 1 | spoiler 1 1"},
 		{`<a href='http://x.org/?a=1&amp;b=>&copy=2'>a</a> <a>x.org</a>`, "a x.org | text_link 0 1 http://x.org/?a=1&b=>&copy=2 | text_link 2 5 x.org"},
+		{`<a href="https://example.org/?a=1&reg_id=5&not_before=7">x</a>`, "x | text_link 0 1 https://example.org/?a=1&reg_id=5&not_before=7"},
+		{`<a href=//x.org/?a&copy&para;&amp;lt;&#38;&quot;>x</a>`, `x | text_link 0 1 //x.org/?a&copy&para;&lt;&"`},
 		{`<pre><code class="language-go">a</code></pre><code class="language-go">b</code>`, "ab | pre 0 1 go | code 1 1"},
 		{"<blockquote expandable>a\nb</blockquote>", "a\nb | blockquote 0 3"},
 		{`<tg-emoji emoji-id="1">👍</tg-emoji><tg-time unix="1">now</tg-time>`, "👍now"},
@@ -116,6 +118,12 @@ func TestDetect(t *testing.T) {
 		{"@ann,#чай a.b@x.org", " | mention 0 4 @ann | hashtag 5 4 #чай | email 10 9 a.b@x.org"},
 		{"(https://x.org/@ann#top).", " | url 1 22 https://x.org/@ann#top"},
 		{"X.org/a_(b), я.рф a.github.io", " | url 0 11 X.org/a_(b) | url 13 4 я.рф | url 18 11 a.github.io"},
+		{"[https://example.org/a]", " | url 1 21 https://example.org/a"},
+		{"(see https://example.org/wiki/Tide_(sea))", " | url 5 35 https://example.org/wiki/Tide_(sea)"},
+		{"“https://example.org/a” https://example.org/a…", " | url 1 21 https://example.org/a | url 24 21 https://example.org/a"},
+		{"192.168.1.10:8080/x", " | url 0 19 192.168.1.10:8080/x"},
+		{"#قایق\u200cرانی #col·legi", " | hashtag 0 10 #قایق\u200cرانی | hashtag 11 9 #col·legi"},
+		{"#a,x.org/#b，@ann.dev", " | hashtag 0 2 #a | url 3 8 x.org/#b | mention 12 4 @ann"},
 		{"<code>/a</code> <a>x.org</a> <b>/b</b>", " | bot_command 9 2 /b"},
 	})
 }
