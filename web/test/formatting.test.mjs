@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { browserTest } from './browser-test.mjs';
 import { until } from './fixture.mjs';
+import { sampleImage } from './samples.mjs';
 
 browserTest('formatting is typed, chosen on a phone, sent offline and edited', async (fixture) => {
   const ann = await fixture.person('Ann');
@@ -66,4 +67,38 @@ browserTest('formatting is typed, chosen on a phone, sent offline and edited', a
   await fixture.screenshot(ann, 'spoiler');
   await button(ann, 'Show spoiler').click();
   await ann.sees('the butler');
+
+  await ann.field.fill('张**和李**已报名');
+  await button(ann, 'Send').click({ button: 'right' });
+  await ann.page.getByRole('menuitem', { name: 'Send without formatting' }).click();
+  await bob.sees('张**和李**已报名');
+});
+
+browserTest('a typed mention notifies, and a caption is formatted and edited', async (fixture) => {
+  const [ann, bob, cat] = [await fixture.person('Ann'), await fixture.apiUser('Bob'), await fixture.apiUser('Cat')];
+  const group = await fixture.group('Choir', ann, bob, cat);
+  const username = `cat_${group}_x`;
+  await cat.call('Profiles.ClaimName', { username });
+  const last = async () => (await bob.dialog(group)).state.last?.body.content;
+  const marks = (entities = []) => entities.map((e) => e.value ?? e.type).join();
+  await ann.opens('Choir');
+  await ann.writes(`@bob, @${username}, @nobody, \`@all\` and @all!`);
+  await until(`${bob.id},${cat.id},code,mention_all`, async () => marks((await last())?.text?.entities));
+
+  await ann.page.getByRole('button', { name: 'Add', exact: true }).click();
+  const [chooser] = await Promise.all([
+    ann.page.waitForEvent('filechooser'),
+    ann.page.getByRole('menuitem', { name: 'Photo or video' }).click(),
+  ]);
+  await chooser.setFiles(await sampleImage('bay'));
+  const caption = ann.page.getByRole('textbox', { name: 'Caption' });
+  await caption.fill('At **dawn**, @Bob');
+  await caption.selectText();
+  await fixture.screenshot(ann, 'caption');
+  await caption.press('Enter');
+  await until(`bold,${bob.id}`, async () => marks((await last()).image?.caption_entities));
+  await ann.chooses('Edit', 'dawn');
+  await until('At **dawn**, @Bob', () => ann.field.inputValue());
+  await ann.writes('At *noon*');
+  await ann.log.getByRole('emphasis').getByText('noon').waitFor();
 });

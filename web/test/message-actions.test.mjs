@@ -41,6 +41,24 @@ browserTest('who is mentioned learns it, and what was to be sent later can be se
   await bob.row('Lunch').getByTitle('You were mentioned').waitFor();
 });
 
+browserTest('a message is scheduled by the server’s clock if the device’s is fast or slow', async (fixture) => {
+  const { ann, talk } = await fixture.chat();
+  const scheduled = async () => (await ann.call('Timers.Scheduled', { conversation_id: talk })).messages ?? [];
+  for (const [i, hours] of [3, -3].entries()) {
+    const { now } = await ann.call('Messages.Limits', {});
+    await ann.page.clock.setSystemTime(now + hours * 3_600_000);
+    await ann.page.reload();
+    await ann.writes(`connected ${i}`); // The reply follows the one with the server's time.
+    await until(`connected ${i}`, async () => (await ann.dialog(talk)).state.last?.body.content.text.text);
+    await ann.begins('later');
+    await ann.page.getByRole('button', { name: 'Send' }).click({ button: 'right' });
+    await ann.page.getByRole('menuitem', { name: 'In an hour' }).click();
+    await until(i + 1, async () => (await scheduled()).length);
+    for (const { at } of await scheduled())
+      assert.ok(Math.abs(at - now - 3_600_000) < 300_000, `due in ${at - now} ms`);
+  }
+});
+
 browserTest('what could not be sent at its time is kept, and says so', async (fixture) => {
   const ann = await fixture.person('Ann');
   const bob = await fixture.person('Bob');

@@ -1,6 +1,7 @@
 // Sticker packs, the picker, and stickers in chats.
 
 import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
 import { crc32, deflateSync } from 'node:zlib';
 import { browserTest } from './browser-test.mjs';
 import { until } from './fixture.mjs';
@@ -122,4 +123,31 @@ browserTest('a user creates a sticker pack, and another installs it from a messa
     content: { sticker: { media: await upload(ann, photo), emoji: '🌊' } },
   });
   await stickersIn(bob.log, '🌊 Sticker').waitFor();
+});
+
+browserTest('an animated sticker keeps its frames, or the editor says that it will be still', async (fixture) => {
+  const { ann, talk } = await fixture.chat();
+  const buffer = await readFile(new URL('../../internal/media/testdata/animated.webp', import.meta.url));
+  const animated = { name: 'animated.webp', mimeType: 'image/webp', buffer };
+  const heavy = { ...animated, name: 'heavy.webp', buffer: Buffer.concat([buffer, Buffer.alloc(1 << 20)]) };
+  await click(ann.page, 'Stickers');
+  await click(dialog(ann), 'New pack');
+  await dialog(ann).getByLabel('Pack name').fill('Moving');
+  const [chooser] = await Promise.all([ann.page.waitForEvent('filechooser'), click(dialog(ann), 'Add images')]);
+  await chooser.setFiles([animated, heavy]);
+  await dialog(ann).getByText('heavy.webp won’t move').waitFor();
+  await fixture.screenshot(ann, 'sticker-still');
+  await click(dialog(ann), 'Create');
+  await dialog(ann).getByText('#/stickers/').waitFor();
+  await click(dialog(ann), 'Close');
+  await click(ann.page, 'Stickers');
+  await click(dialog(ann).getByRole('region', { name: 'Moving' }), 'Sticker');
+  await ann.page.emulateMedia({ reducedMotion: 'no-preference' });
+  await until(1, () => stickersIn(ann.log, 'Sticker').count());
+  await until(true, async () => Boolean((await ann.dialog(talk)).state.last?.body.content.sticker));
+
+  await ann.page.reload();
+  const image = stickersIn(ann.log, 'Sticker');
+  const frames = new Set();
+  await until(true, async () => frames.add((await image.screenshot()).toString('base64')).size > 1);
 });

@@ -182,3 +182,59 @@ browserTest('an input method confirms text without sending it, and mentions peop
   await ann.log.getByText('こんにちは@陳麗').waitFor();
   await ann.log.getByRole('link', { name: 'https://example.org', exact: true }).waitFor();
 });
+
+/** expectOrder checks that each of `words` is displayed to the left of the next, and that none is cut off. */
+async function expectOrder(locator, ...words) {
+  const lefts = await locator.evaluate((box, words) => {
+    const walker = document.createTreeWalker(box, NodeFilter.SHOW_TEXT);
+    const nodes = [];
+    while (walker.nextNode()) nodes.push(walker.currentNode);
+    const { left, right } = box.getBoundingClientRect();
+    return words.map((word) => {
+      const node = nodes.find((n) => n.data.includes(word));
+      const range = new Range();
+      range.setStart(node, node.data.indexOf(word));
+      range.setEnd(node, node.data.indexOf(word) + word.length);
+      const { x } = range.getBoundingClientRect();
+      return x >= left - 1 && x < right ? x : NaN;
+    });
+  }, words);
+  assert.ok(
+    lefts.every((x, i) => x > (lefts[i - 1] ?? -1)),
+    `${words.join(' ')} are at ${lefts}`,
+  );
+}
+
+browserTest('right-to-left text keeps its order around mentions and code, also in previews', async (fixture) => {
+  const [ann, bob] = [await fixture.person('Ann', { viewport: phone }), await fixture.apiUser('Bob')];
+  const conversation_id = await fixture.group('Choir', ann, bob);
+  const send = async (text, entities, reply) =>
+    (await bob.call('Messages.Send', { conversation_id, content: { text: { text, entities } }, reply })).seq;
+  await send('@Ann אפשר לבדוק את ה-PDF היום?', [{ type: 'mention', length: 4, value: ann.id }]);
+  await send('ואז @ann_x יענה');
+  await send('תריץ ./run.sh --help', [{ type: 'code', offset: 5, length: 15 }]);
+  const seq = await send(`@ann_x هل وصل PDF اليوم؟ ${'شكرا جزيلا '.repeat(12)}`);
+  await ann.call('Pins.Pin', { conversation_id, seq });
+  const inOrder = ['اليوم', 'PDF', 'وصل', '@', '_x'];
+
+  await ann.row('Choir').getByText('وصل').waitFor();
+  await expectOrder(ann.row('Choir'), 'Bob', ...inOrder);
+  await fixture.screenshot(ann, 'bidi-list');
+  await send('yes', [], { seq });
+  await ann.opens('Choir');
+  await ann.sees('yes');
+  await expectOrder(ann.log.getByText('לבדוק'), 'היום', 'PDF', 'אפשר', '@', 'Ann');
+  await expectOrder(ann.log.getByText('יענה'), 'יענה', '@', '_x', 'ואז');
+  await expectOrder(ann.log.getByText('תריץ'), './', 'run', 'help', 'תריץ');
+  await expectOrder(ann.log.getByText('وصل').first(), ...inOrder);
+  await expectOrder(ann.log.getByRole('link', { name: 'وصل' }), ...inOrder);
+  await expectOrder(ann.page.getByRole('link', { name: 'Pinned' }), 'Pinned', ...inOrder);
+  await fixture.screenshot(ann, 'bidi-chat');
+
+  await ann.page.goBack();
+  await ann.search.fill('PDF');
+  const hit = ann.page.getByRole('link').filter({ has: ann.page.getByRole('mark'), hasText: 'وصل' });
+  await hit.waitFor();
+  await fixture.screenshot(ann, 'bidi-search');
+  await expectOrder(hit, ...inOrder);
+});

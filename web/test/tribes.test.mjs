@@ -244,6 +244,25 @@ browserTest(
     const talk = await fixture.direct(ann, bob);
     await goes(ann, `#/t/${conversation_id}`);
     await button(ann, 'Write a post').click();
+    // "Copy image" writes HTML with the image. A spreadsheet writes plain text too, which must be pasted instead.
+    const image = [...(await sampleImage('bay')).buffer];
+    const takesImage = (types) =>
+      sheet(ann)
+        .getByRole('textbox')
+        .evaluate(
+          (field, [types, image]) => {
+            const clipboardData = new DataTransfer();
+            for (const type of types) clipboardData.setData(type, 'copied');
+            clipboardData.items.add(new File([new Uint8Array(image)], 'image.jpg', { type: 'image/jpeg' }));
+            return !field.dispatchEvent(
+              new ClipboardEvent('paste', { bubbles: true, cancelable: true, clipboardData }),
+            );
+          },
+          [types, image],
+        );
+    assert.equal(await takesImage(['text/html', 'text/plain']), false);
+    assert.equal(await takesImage(['text/html']), true);
+    await sheet(ann).getByRole('button', { name: 'Remove' }).click();
     await sheet(ann).getByRole('textbox').pressSequentially('A surprise for @Ca');
     await sheet(ann).getByRole('option', { name: 'Cat' }).click();
     await button(ann, 'Add link').click();

@@ -122,12 +122,12 @@ export function createSync(ctx: Context, connection: Connection, store: Store, p
   }
 
   /**
-   * expire deletes disappearing messages by the device's clock while offline. When online, the server sends
-   * expiry events.
+   * expire deletes disappearing messages by the estimated server time while offline. When online, the server
+   * sends expiry events.
    */
   function expire() {
     if (connected.value) return;
-    const now = ctx.now();
+    const now = ctx.serverNow();
     for (const [id, d] of dialogs.value) {
       const current = log(id);
       const preview = { ...empty, rows: d.state?.last ? [d.state.last as Message] : [] };

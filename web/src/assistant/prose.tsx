@@ -43,7 +43,7 @@ function render(nodes: MarkdownNode[], sources: Sources): ComponentChildren {
 function element(node: MarkdownElement, sources: Sources): ComponentChildren {
   const { tag, value } = node;
   if (tag === 'pre') return <CodeBlock code={plainText(node)} language={value} />;
-  if (tag === 'code') return <code>{plainText(node)}</code>;
+  if (tag === 'code') return <code dir="ltr">{plainText(node)}</code>;
   if (tag === 'cite') {
     const numbers = citationsIn([node]);
     return numbers.every((n) => !sources || sources[n - 1])

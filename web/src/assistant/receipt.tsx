@@ -10,7 +10,7 @@ import { ChatAvatar, PersonAvatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { RowLabel } from '../ui/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
-import { previewText } from '../messages/preview.ts';
+import { PreviewText } from '../messages/bidi.tsx';
 import { toTribe } from '../route.ts';
 import { alters, removes } from '../search/hits.ts';
 import { find, fromPage } from '@kith/sdk/log';
@@ -135,8 +135,13 @@ function Source({ n, source, tabIndex }: { n: number; source: AnswerSource; tabI
       >
         <span class="ref">{n}</span>
         {message.by ? <PersonAvatar id={message.by} size={22} /> : <ChatAvatar dialog={d} size={22} />}
-        <span class="cut">
-          <b dir="auto">{authorOf(d, message)}</b> <span dir="auto">{previewText(message.body)}</span>
+        <span class="cut labeled">
+          <b>
+            <bdi>{authorOf(d, message)}</bdi>{' '}
+          </b>
+          <span class="cut" dir="auto">
+            <PreviewText message={message.body} />
+          </span>
         </span>
         <time class="tiny faint">{formatShortDate(message.at)}</time>
       </a>

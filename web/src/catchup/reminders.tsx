@@ -107,11 +107,11 @@ export function ReminderBanner() {
         <p class="strip">
           <Icon name="bell" small />
           {quote ? (
-            <a class="grow cut" href={toMessage(quote)}>
+            <a class="grow labeled" href={toMessage(quote)}>
               <b>
-                <bdi>{quoteAuthor(quote).split(' ')[0]}</bdi>:
-              </b>{' '}
-              <bdi>{quoteText(quote)}</bdi>
+                <bdi>{quoteAuthor(quote).split(' ')[0]}</bdi>:{' '}
+              </b>
+              <bdi class="cut">{quoteText(quote)}</bdi>
             </a>
           ) : (
             <span class="grow cut">{strings.gone}</span>

@@ -1,5 +1,6 @@
 // The chat list. Pinned chats come first; the rest are sorted by latest message.
 
+import type { ComponentChildren } from 'preact';
 import { mayBeSent } from '@kith/sdk/core';
 import { useComputed, useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
@@ -29,7 +30,8 @@ import { Lazy } from '../ui/lazy.tsx';
 import { UserBadge } from '../ui/badge.tsx';
 import { RequestsButton } from '../ui/requests.tsx';
 import { openSheet } from '../ui/sheet.tsx';
-import { previewText } from '../messages/preview.ts';
+import { IsolatedText, PreviewText } from '../messages/bidi.tsx';
+import { truncate } from '../messages/preview.ts';
 import { navigate, route, toChat } from '../route.ts';
 import { showsResults, endSearch, filtered, filters, searching, searchText } from '../search/state.ts';
 import { formatShortTime, formatNumber, t } from '../i18n/index.ts';
@@ -372,29 +374,31 @@ function PreviewLine({ dialog: d, last, here }: { dialog: Dialog; last?: Message
   const sending = pending('Messages.Send', d.conversation_id!).at(-1);
   const by =
     last?.by === me.value ? t.you : last?.by && !d.peer && !hasPosts(d) ? nameOf(person(last.by)).split(' ')[0] : '';
-  return (
-    <span class="say cut" dir="auto">
-      {typing.length ? (
-        <span class="doing">
-          {d.peer ? t.typing : t.areTyping(typing.map((id) => nameOf(person(id)).split(' ')[0]!))}
-        </span>
-      ) : draft ? (
-        <>
-          <span class="unsent">{t.draft}</span> {draft}
-        </>
-      ) : sending ? (
-        <>
-          {sending.error && !mayBeSent(sending) ? <span class="unsent">{t.unsent}</span> : `${t.you}:`}{' '}
-          {previewText({ content: sending.request.content })}
-        </>
-      ) : last ? (
-        <>
-          {by && !isSaved(d) && <b>{by}: </b>}
-          {last.by !== me.value && isMissedCall(last.body.content?.call) ? t.missedCall : previewText(last.body)}
-        </>
-      ) : (
-        <span class="faint">{t.nothingSaid}</span>
-      )}
+  const line = (label: ComponentChildren, text: ComponentChildren) => (
+    <span class="say labeled">
+      {label}
+      <span class="cut" dir="auto">
+        {text}
+      </span>
     </span>
+  );
+  if (typing.length) {
+    const names = typing.map((id) => nameOf(person(id)).split(' ')[0]!);
+    return line('', <span class="doing">{d.peer ? t.typing : t.areTyping(names)}</span>);
+  }
+  if (draft) return line(<span class="unsent">{t.draft} </span>, <IsolatedText text={truncate(draft)} />);
+  if (sending)
+    return line(
+      sending.error && !mayBeSent(sending) ? <span class="unsent">{t.unsent} </span> : <span>{t.you}: </span>,
+      <PreviewText message={{ content: sending.request.content }} />,
+    );
+  if (!last) return line('', <span class="faint">{t.nothingSaid}</span>);
+  return line(
+    by && !isSaved(d) && (
+      <b>
+        <bdi>{by}</bdi>:{' '}
+      </b>
+    ),
+    last.by !== me.value && isMissedCall(last.body.content?.call) ? t.missedCall : <PreviewText message={last.body} />,
   );
 }

@@ -39,7 +39,9 @@ test('albums have two to ten items, in their order', () => {
 });
 
 test('a new caption keeps the files, and neither voice nor a picture that opens once gets one', () => {
-  expect(withCaption({ file: { name: 'a', caption: 'old' } }, '')).toEqual({ file: { name: 'a', caption: '' } });
+  expect(withCaption({ file: { name: 'a', caption: 'old' } }, { text: '' })).toEqual({
+    file: { name: 'a', caption: '' },
+  });
   expect([{ album: {} }, { voice: {} }, { image: { once: true } }].map(takesCaption)).toEqual([true, false, false]);
 });
 

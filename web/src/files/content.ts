@@ -1,6 +1,6 @@
 // Content accessors and layout for messages with attachments. Part of the initial bundle.
 
-import type { AlbumItem, Content } from '@kith/sdk/types';
+import type { AlbumItem, Content, Text } from '@kith/sdk/types';
 import { textOf } from '@kith/sdk';
 
 export { encryptedPrefix, isEncryptedFile, maxCiphertextBytes, maxEncryptedBytes } from '@kith/sdk/encrypted-refs';
@@ -27,10 +27,10 @@ export const captionOf = (c: Content = {}) => (!c.text && textOf(c).text) || '';
 /** takesCaption reports whether a sent message's caption can be edited. */
 export const takesCaption = (c: Content = {}) => captioned.some((kind) => c[kind]) && !c.image?.once;
 
-/** withCaption returns the content with a new, unformatted caption. */
-export function withCaption(c: Content, caption: string): Content {
+/** withCaption returns the content with a new caption. */
+export function withCaption(c: Content, { text: caption, entities }: Text): Content {
   const kind = captioned.find((k) => c[k]);
-  return kind ? { [kind]: { ...c[kind], caption, caption_entities: undefined } } : c;
+  return kind ? { [kind]: { ...c[kind], caption, caption_entities: entities } } : c;
 }
 
 /**

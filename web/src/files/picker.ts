@@ -19,6 +19,14 @@ const offer = async (d: Dialog, files: File[], documents = false) =>
 export const pickFiles = (d: Dialog, documents: boolean) =>
   openFilePicker(documents ? '' : 'image/*,video/*', true, (files) => void offer(d, files, documents));
 
+/** filesOf returns the files of a paste or drag, or undefined if it is text. They are listed only once they are dropped. */
+export function filesOf(e: ClipboardEvent | DragEvent): File[] | undefined {
+  const data = 'clipboardData' in e ? e.clipboardData : e.dataTransfer;
+  const has = (type: string) => data?.types.includes(type);
+  const isCopiedText = e.type === 'paste' && has('text/html') && has('text/plain'); // Office apps attach an image of it.
+  return has('Files') && !isCopiedText ? [...data!.files] : undefined;
+}
+
 /**
  * useFileDrop accepts files pasted or dropped anywhere on the page. It returns true while files are being
  * dragged over the page.
@@ -31,11 +39,10 @@ export function useFileDrop(d: Dialog, takes = true): boolean {
       addEventListener(
         type,
         (e) => {
-          const data = 'clipboardData' in e ? e.clipboardData : e.dataTransfer;
-          const has = (kind: string) => data?.types.includes(kind);
-          if (!has('Files') || (type === 'paste' && has('text/html') && has('text/plain'))) return; // Office apps attach an image to copied text.
+          const files = filesOf(e);
+          if (!files) return;
           e.preventDefault();
-          if (!document.querySelector('dialog[open] .form:not(.offered), dialog.viewer')) act([...data!.files]);
+          if (!document.querySelector('dialog[open] .form:not(.offered), dialog.viewer')) act(files);
         },
         { signal: stop.signal },
       );

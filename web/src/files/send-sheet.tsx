@@ -1,7 +1,7 @@
 // The sheet that previews selected files and offers send options.
 
 import { signal, useSignal } from '@preact/signals';
-import { useEffect } from 'preact/hooks';
+import { useEffect, useRef } from 'preact/hooks';
 import { call } from '../api/socket.ts';
 import { isEncrypted } from '../store/encrypted.ts';
 import { Icon } from '../ui/icons.tsx';
@@ -9,6 +9,9 @@ import { Lazy } from '../ui/lazy.tsx';
 import { Switch } from '../ui/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
 import { setDraft, draftIn } from '../messages/drafts.ts';
+import { applyInput, asText, type RichText } from '../messages/entities.ts';
+import { parseMarkdown } from '../messages/markdown.ts';
+import { useTextTools } from '../messages/text-tools.tsx';
 import type { Dialog } from '../store/dialog.ts';
 import { formatBytes, t } from '../i18n/index.ts';
 import { maxEncryptedBytes } from './content.ts';
@@ -60,15 +63,19 @@ const unfit = (file: File) =>
 
 function SendSheet({ dialog: d, asDocuments }: { dialog: Dialog; asDocuments: boolean }) {
   const conversation = d.conversation_id!;
-  const draft = draftIn(conversation).text ?? '';
+  const { text: draft = '', entities } = draftIn(conversation);
   const drafted = draft.length <= longestCaption; // Use the draft as the caption if it fits.
   const [caption, documents, once, asked] = [
-    useSignal(drafted ? draft : ''),
+    useSignal<RichText>(drafted ? { text: draft, marks: entities } : { text: '' }),
     useSignal(asDocuments),
     useSignal(false),
     useSignal(false),
   ];
   const original = useSignal(false);
+  const field = useRef<HTMLTextAreaElement>(null);
+  const tools = useTextTools(field, caption.value, (next) => {
+    caption.value = next;
+  });
   const all = offered.value.filter((f) => !unfit(f.file));
   const tiles = all.filter((f) => !documents.value && (f.kind ? f.kind !== 'document' : looksLikeMedia(f.file)));
   const photos =
@@ -89,7 +96,7 @@ function SendSheet({ dialog: d, asDocuments }: { dialog: Dialog; asDocuments: bo
     if (matchMedia('(pointer: fine)').matches) setTimeout(() => document.getElementById('write')?.focus()); // Runs after the sheet restores focus.
     if (drafted) setDraft(conversation, { text: '', entities: [] });
     sendFiles(conversation, all as PickedFile[], {
-      caption: caption.value.trim(),
+      caption: asText(parseMarkdown(caption.value)),
       documents: documents.value,
       original: mayBeOriginal && original.value,
       once: once.value,
@@ -102,6 +109,7 @@ function SendSheet({ dialog: d, asDocuments }: { dialog: Dialog; asDocuments: bo
     [],
   );
   const keys = (e: KeyboardEvent) => {
+    if (tools.keys(e)) return;
     if (e.key === 'Enter' && !e.shiftKey && !matchMedia('(pointer: coarse)').matches) {
       e.preventDefault();
       asked.value = true;
@@ -196,13 +204,16 @@ function SendSheet({ dialog: d, asDocuments }: { dialog: Dialog; asDocuments: bo
             maxLength={longestCaption}
             placeholder={strings.caption}
             aria-label={strings.caption}
-            value={caption.value}
+            ref={field}
+            aria-activedescendant={tools.active}
+            value={caption.value.text}
             onInput={(e) => {
-              caption.value = e.currentTarget.value;
+              caption.value = applyInput(caption.value, e.currentTarget.value, e.currentTarget.selectionStart);
             }}
             onKeyDown={keys}
           />
         </label>
+        {tools.view}
         {!isEncrypted(d.conversation_id) && offered.value.some(({ file }) => file.size > largest.value) && (
           <Lazy
             load={() => import('../premium/prompts.tsx')}

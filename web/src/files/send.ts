@@ -4,7 +4,7 @@ import { signal } from '@preact/signals';
 import { httpCall } from '../api/http.ts';
 import type { Method, Request } from '../api/socket.ts';
 import { randomId } from '../api/session.ts';
-import type { AlbumItem, Content } from '@kith/sdk/types';
+import type { AlbumItem, Content, Text } from '@kith/sdk/types';
 import { isEncrypted } from '../store/encrypted.ts';
 import { confirm } from '../ui/sheet.tsx';
 import { setDraft, draftIn, saveDraft } from '../messages/drafts.ts';
@@ -13,7 +13,7 @@ import { lastSeq } from '@kith/sdk/log';
 import { discard, outbox, enqueue, type PendingFile, type OutboxItem } from '../store/outbox.ts';
 import { log } from '../store/state.ts';
 import { t } from '../i18n/index.ts';
-import { captionOf, encryptedPrefix, itemsOf, withCaption } from './content.ts';
+import { encryptedPrefix, itemsOf, textOf, withCaption } from './content.ts';
 import { splitIntoAlbums, type PickedFile } from './inspect.ts';
 import { strings } from './strings.ts';
 
@@ -90,14 +90,14 @@ export function enqueueWithFiles<M extends Method>(
 
 type Reply = Request<'Messages.Send'>['reply'];
 
-function send(conversation_id: number, contents: ((add: AddFile) => Content)[], caption: string, reply: Reply) {
+function send(conversation_id: number, contents: ((add: AddFile) => Content)[], caption: Text, reply: Reply) {
   const more = { afterSeq: lastSeq(log(conversation_id).value) ?? 0, batch: randomId() };
   for (const [i, content] of contents.entries()) {
     enqueueWithFiles(
       'Messages.Send',
       (add) => ({
         conversation_id,
-        content: i || !caption ? content(add) : withCaption(content(add), caption),
+        content: i || !caption.text ? content(add) : withCaption(content(add), caption),
         ...(!i && reply && { reply }),
       }),
       more,
@@ -137,7 +137,7 @@ export function asItem({ file, kind, width, height, duration_ms, poster }: Picke
 export function sendFiles(
   conversation: number,
   files: readonly PickedFile[],
-  how: { caption: string; documents: boolean; original: boolean; once: boolean },
+  how: { caption: Text; documents: boolean; original: boolean; once: boolean },
 ) {
   const shown = files.filter((f) => f.kind !== 'document' && !how.documents);
   const albums = splitIntoAlbums(shown).map((some) => (add: AddFile): Content => {
@@ -161,7 +161,7 @@ export function sendVoice(conversation: number, sound: Blob, duration_ms: number
   send(
     conversation,
     [(add) => ({ voice: { media: add(sound, name), duration_ms, waveform } })],
-    '',
+    {},
     takeReply(conversation),
   );
 }
@@ -183,7 +183,7 @@ async function sendOriginals({
     parts.flatMap((p, i) =>
       content?.file || refs.includes(p.as) ? [asDocument(blobs[i]!, (blobs[i] as File).name ?? p.name, true)] : [],
     ),
-    captionOf(content),
+    textOf(content),
     reply,
   );
   await cancel(id);

@@ -80,7 +80,7 @@ export function formatDate(at: number): string {
   const days = Math.round((day(serverNow()) - day(at)) / 86_400_000);
   if (days === 0) return t.today;
   if (days === 1) return t.yesterday;
-  return new Date(at).getFullYear() === new Date().getFullYear()
+  return new Date(at).getFullYear() === new Date(serverNow()).getFullYear()
     ? cachedFormatter(at, 'day', { weekday: 'long', day: 'numeric', month: 'long' })
     : cachedFormatter(at, 'year', { day: 'numeric', month: 'long', year: 'numeric' });
 }

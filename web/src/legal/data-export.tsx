@@ -11,6 +11,7 @@ import { Icon } from '../ui/icons.tsx';
 import { closeSheet, confirm, openSheet, Sheet } from '../ui/sheet.tsx';
 import { dismissExportWarning, exportState } from '../profiles/export-state.ts';
 import { enqueue, lastError } from '../store/outbox.ts';
+import { serverNow, toDeviceDelay } from '../store/time.ts';
 import { formatBytes, formatDateTime, t } from '../i18n/all.ts';
 import { DeleteAccount } from './delete-account.tsx';
 import { downloadOwnExport } from './download.ts';
@@ -112,11 +113,11 @@ interface Props {
 
 function Card({ now: { times, next_allowed_at: again }, online, canImport, refresh, does, fails }: Props) {
   const arrived = useSignal(-1);
-  const ready = times && times.from! <= Date.now();
-  const wait = times && !ready ? times.from! - Date.now() : 0;
+  const ready = times && times.from! <= serverNow();
+  const wait = times && !ready ? times.from! - serverNow() : 0;
   useEffect(() => {
     if (!wait) return;
-    const timer = setTimeout(refresh, Math.min(wait + 500, longest));
+    const timer = setTimeout(refresh, Math.min(toDeviceDelay(wait) + 500, longest));
     return () => clearTimeout(timer);
   }, [times?.from, ready]);
   const save = () => {

@@ -6,6 +6,7 @@ import type { Message } from '@kith/sdk/log';
 import { without } from '@kith/sdk/log';
 import { enqueue } from '../store/outbox.ts';
 import { log, me, nameOf, person } from '../store/state.ts';
+import { serverNow } from '../store/time.ts';
 import { openRemind } from '../catchup/entry.ts';
 import { captionOf } from '../files/content.ts';
 import { isSecret } from '../encryption/state.ts';
@@ -186,7 +187,7 @@ const readersAmong = 100;
 const readersFor = 7 * 24 * 3_600_000;
 
 const tellsReaders = (d: Dialog, { by, at }: Message) =>
-  by === me.value && d.info?.type === 'GROUP' && (d.info.members ?? 0) <= readersAmong && Date.now() - at < readersFor;
+  by === me.value && d.info?.type === 'GROUP' && (d.info.members ?? 0) <= readersAmong && serverNow() - at < readersFor;
 
 /** closable reports whether the user can close a poll, either as its author or as a moderator. */
 function closable(d: Dialog, message: Message): boolean {

@@ -29,6 +29,7 @@ import { formatTime, formatDateTime, t } from '../i18n/index.ts';
 import { isRequested, isTranslatable, loadTranslationView } from '../translate/state.ts';
 import { messageMenu } from './actions.tsx';
 import { selectionHandlers } from './selection.ts';
+import { IsolatedText, PreviewText } from './bidi.tsx';
 import { previewText } from './preview.ts';
 import { asMessage, Poll } from './poll.tsx';
 import { isPoll } from './polls.ts';
@@ -273,7 +274,7 @@ export function Quote({ conversation, message }: { conversation: number; message
       <span class="sr">{t.goToAnswered}: </span>
       {who && <b dir="auto">{who}</b>}
       <span class="cut" dir="auto">
-        {part ?? previewText(body)}
+        {part ? <IsolatedText text={part} /> : <PreviewText message={body} />}
       </span>
     </a>
   );

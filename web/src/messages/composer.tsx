@@ -12,7 +12,7 @@ import { applyEvent, find, isMessage, lastSeq, type Message } from '@kith/sdk/lo
 import { enqueue } from '../store/outbox.ts';
 import { dialog, log, me, nameOf, person } from '../store/state.ts';
 import { onEvent } from '../store/sync.ts';
-import { captionOf, takesCaption, withCaption } from '../files/content.ts';
+import { takesCaption, textOf, withCaption } from '../files/content.ts';
 import { useFileDrop } from '../files/picker.ts';
 import { PreviewBar, useDraftPreview, type DraftPreview } from '../cards/draft-preview.tsx';
 import { StickerButton } from '../stickers/entry.tsx';
@@ -22,12 +22,12 @@ import { t } from '../i18n/index.ts';
 import { attachMenu } from './attach-menu.ts';
 import { setDraft, draftIn, saveDraft, inlineQueryPattern, maxTextLength } from './drafts.ts';
 import { pickEmoji } from './pick-emoji.ts';
-import { previewText } from './preview.ts';
+import { PreviewText } from './bidi.tsx';
 import { asText, sameText, splitIntoMessages, replace, trimmed, applyInput, type RichText } from './entities.ts';
 import { awaitsMarkdown, draftLinks, loadMarkdown, markdown } from './load-markdown.ts';
 import { useTextTools } from './text-tools.tsx';
 import { useMentions } from './mentions.tsx';
-import { sendMenu, sendLater } from './schedule.ts';
+import { sendMenu, sendLater, type SendOptions } from './schedule.ts';
 import { useSlowMode } from './slow-mode.ts';
 import { stillEditable } from './limits.ts';
 import { isPoll } from './polls.ts';
@@ -87,18 +87,17 @@ export const editable = (d: Dialog, { by, body, at }: Message) =>
   !isPoll(body) &&
   (isSaved(d) || stillEditable(at));
 
-/** isPlain reports whether text is sent as typed. Captions are typed without formatting, and a model reads Markdown itself. */
-const isPlain = (conversation: number, edits?: Message) =>
-  takesCaption(edits?.body.content) || isAssistant(dialog(conversation)?.peer);
+/** isPlain reports whether text is sent as typed. A model reads Markdown itself. */
+const isPlain = (conversation: number) => isAssistant(dialog(conversation)?.peer);
 
 /** edit loads a message into the composer for editing. */
 export function edit(conversation: number, message: Message) {
-  const text = message.body.content?.text;
+  const text = textOf(message.body.content);
   editing(conversation).value = {
     edits: message,
-    ...(text && markdown.value && !isPlain(conversation, message)
+    ...(markdown.value && !isPlain(conversation)
       ? markdown.value.toMarkdown(text)
-      : { text: text?.text ?? captionOf(message.body.content), marks: text?.entities }),
+      : { text: text.text ?? '', marks: text.entities }),
   };
   focus();
 }
@@ -151,7 +150,7 @@ export function Composer({ dialog: d, asks }: { dialog: Dialog; asks?: Assistant
     put({ ...replace(begunIn(conversation), from, to, words), caret: from + words.length });
   };
   const mentions = useMentions(d, written, put);
-  const tools = useTextTools(field, written, (next) => fill(conversation, next), isPlain(conversation, edits));
+  const tools = useTextTools(field, written, (next) => fill(conversation, next), isPlain(conversation));
   const write = ({ value, selectionStart }: HTMLTextAreaElement) => {
     fill(conversation, applyInput(written, value, selectionStart));
     if (!value || edits || Date.now() - told.current < typingPace) return;
@@ -166,15 +165,15 @@ export function Composer({ dialog: d, asks }: { dialog: Dialog; asks?: Assistant
   const countdown = useSlowMode(d);
   const wait = !edits && countdown;
   const locked = !edits && d.state?.request_pending && !d.state.request_messages_left;
-  const submit = (at?: number, silent?: boolean) => {
-    if (!ready || locked || (wait && !at)) return;
+  const submit = (options: SendOptions = {}) => {
+    if (!ready || locked || (wait && !options.at)) return;
     if (awaitsMarkdown(text)) {
       // The text stays in the field meanwhile, so it cannot be lost, sent twice or overtaken.
-      void loadMarkdown().then(() => begunIn(conversation).text === text && submit(at, silent));
+      void loadMarkdown().then(() => begunIn(conversation).text === text && submit(options));
       return;
     }
     told.current = 0;
-    batch(() => send(conversation, { ...trimmed(written), answers, edits, preview }, at, silent));
+    batch(() => send(conversation, { ...trimmed(written), answers, edits, preview }, options));
   };
   const keys = (e: KeyboardEvent) => {
     if (mentions.keys(e) || tools.keys(e)) return;
@@ -217,9 +216,8 @@ export function Composer({ dialog: d, asks }: { dialog: Dialog; asks?: Assistant
                     about.by === me.value ? t.you_ : about.body.system ? t.system : nameOf(person(about.by ?? '')),
                   )}
             </b>
-            <br />
-            <span class="soft" dir="auto">
-              {previewText(about.body)}
+            <span class="soft cut" dir="auto">
+              <PreviewText message={about.body} />
             </span>
           </span>
           <button type="button" class="icon" aria-label={t.cancel} onClick={stop}>
@@ -278,7 +276,7 @@ export function Composer({ dialog: d, asks }: { dialog: Dialog; asks?: Assistant
             disabled={!ready}
             aria-disabled={Boolean(wait)} // The menu still works, for scheduling.
             onContextMenu={(e) => {
-              if (!edits) sendMenu(e, submit, !encrypted);
+              if (!edits) sendMenu(e, submit, { canSchedule: !encrypted, canFormat: !isPlain(conversation) });
             }}
           >
             <Icon name={edits ? 'check' : 'send'} />
@@ -348,19 +346,19 @@ function grow(field: HTMLTextAreaElement) {
  * send submits a message or edit, or schedules the message if `at` is set. If the server rejects an edit
  * or a scheduled message, its text is restored to the composer.
  */
-function send(conversation: number, written: ComposerState, at?: number, silent?: boolean) {
+function send(conversation: number, written: ComposerState, { at, silent, unformatted }: SendOptions) {
   const { answers, edits, preview } = written;
-  const { text, marks } =
-    isPlain(conversation, edits) || !markdown.value ? written : markdown.value.parseMarkdown(written);
+  const parse = unformatted ? markdown.value?.asTyped : markdown.value?.parseMarkdown;
+  const { text, marks } = isPlain(conversation) || !parse ? written : parse(written);
   const says = (w: RichText): Content => ({ text: preview?.addTo(asText(w)) ?? asText(w) });
   const old = edits?.body.content;
-  const content = old && takesCaption(old) ? withCaption(old, text) : says({ text, marks });
+  const content = old && takesCaption(old) ? withCaption(old, asText({ text, marks })) : says({ text, marks });
   const reply = answers && { seq: answers.seq };
   if (edits) {
     const back = () => {
       editing(conversation).value ??= written;
     };
-    if (!sameText(old?.text ?? { text: captionOf(old) }, asText({ text, marks }))) {
+    if (!sameText(textOf(old), asText({ text, marks }))) {
       const edited = enqueue('Messages.Edit', { conversation_id: conversation, seq: edits.seq, content });
       edited.catch(back);
       void preview?.addLater(

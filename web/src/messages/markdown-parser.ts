@@ -3,7 +3,7 @@
 import markdownIt, { type MarkdownIt } from 'markdown-it';
 
 /** Scripts in which a word can directly follow another word. */
-const unspaced = /[\p{scx=Han}\p{scx=Hira}\p{scx=Kana}\p{sc=Hang}\p{sc=Thai}\p{sc=Lao}\p{sc=Khmr}\p{sc=Mymr}]/u;
+export const unspaced = /[\p{scx=Han}\p{scx=Hira}\p{scx=Kana}\p{sc=Hang}\p{sc=Thai}\p{sc=Lao}\p{sc=Khmr}\p{sc=Mymr}]/u;
 const wordCharacter = /[\p{L}\p{N}]/u;
 
 /** continuesWord reports whether a marker next to `c` would be in the middle of a word. */
@@ -17,7 +17,7 @@ function roles(run: string, before: string, after: string): [open: boolean, clos
   if (before === '\\' || !/^(\*{1,3}|_|~~|\|\|)$/.test(run)) return [false, false];
   if (run.length > 1)
     return [
-      (!continuesWord(before) || unspaced.test(after)) && !/[/)\]]/.test(before) && after !== '/',
+      (!continuesWord(before) || unspaced.test(after)) && !/[/)\]}]/.test(before) && after !== '/',
       !continuesWord(after) || unspaced.test(before) || /[：，。！？）]/.test(before),
     ];
   // Single markers are common in formulas, file patterns and emoticons.

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { Text } from '@kith/sdk/types';
 import { asText, sameText, emojiQuery, replace, splitIntoMessages, type RichText } from './entities.ts';
 import { toggleFormat, type Format } from './format-commands.ts';
-import { parseMarkdown, previewableLinks, toMarkdown } from './markdown.ts';
+import { asTyped, parseMarkdown, previewableLinks, toMarkdown } from './markdown.ts';
 import { nestEntities, type Span } from './spans.ts';
 
 /** sent returns the message for a field's contents, with its entities as tags. */
@@ -34,6 +34,21 @@ describe('parseMarkdown', () => {
   it.each([
     ...formatted,
     ['_a_ ```b c``` [d](example.com)', '<italic>a</> <pre>b c</> <link https://example.com>d</>'],
+    [
+      '(*really*) (*да*) (*好*) "*no* way" "**a**"',
+      '(<italic>really</>) (<italic>да</>) (<italic>好</>) "<italic>no</> way" "<bold>a</>"',
+    ],
+    [
+      '`a`/`b` (`c`) `d`-like, run:`e`. `f`s',
+      '<code>a</>/<code>b</> (<code>c</>) <code>d</>-like, run:<code>e</>. <code>f</>s',
+    ],
+    ['`(` `)` (`*`) *`a`* `` ` ``', '<code>(</> <code>)</> (<code>*</>) <italic><code>a</></> <code> ` </>'],
+    ['`find -name "*a*"` and a-`b c` or `d`', '<code>find -name "*a*"</> and a-`b c` or <code>d</>'],
+    [
+      `it's "||a||" ||he said "b"|| 说"好"||秘密||`,
+      `it's "<spoiler>a</>" <spoiler>he said "b"</> 说"好"<spoiler>秘密</>`,
+    ],
+    ['(´・ω・`) `a` *b* (*^▽^)', '(´・ω・`) <code>a</> <italic>b</> (*^▽^)'],
     ['> a **b\nc** d', '<quote>a <bold>b</></><bold>\nc</> d'],
   ])('formats %j', (text, want) => expect(sent({ text })).toBe(want));
 
@@ -50,6 +65,19 @@ describe('parseMarkdown', () => {
     'a  \n\n\n    b\n\tc',
     '*.go src/**/a/** count(*) or count(*) "*" or "*"',
     'don`t and can`t',
+    'find . -name "*log*"',
+    `dpkg -l '*apache*'; locate "*error log*" "*ubuntu*logo*.svg"; ls *log*.txt`,
+    'apt install linux-headers-`uname -r`',
+    'ls /lib/modules/`uname -r`/build a_`date +%F`.tgz b.`id -u` /a/`b`/`c`',
+    'N=`ls *a* | wc -l` PATH=$PATH:`pwd`; [ "`id -u`" = 0 ]',
+    'docker run -v `pwd`:/app; cp a `pwd`/b; touch `date +%F`.log',
+    "Adding user `ryan' to group `admin', ``a'' or ``b''",
+    "select 'a'||b||'c'",
+    `select a||' '||b||' '||c, "d"||e||"f", N'g'||h||'i'`,
+    '(*^▽^*)',
+    '(*≧ω≦*) (*ﾟДﾟ*) *^o^* _(:3」∠)_ (*´ω`*)',
+    '(´・ω・`) hi (´・ω・`)',
+    '(`・ω・´) hi ( ´∀` ) (*^▽^) hi (^▽^*)',
     'f**k s**t ****1****',
     '*their\nthere*',
     '```\nunclosed',
@@ -58,16 +86,28 @@ describe('parseMarkdown', () => {
     '<!--[if gte mso 9]><xml><![endif]--><p class=MsoNormal><b>a&nbsp;&amp;</b><o:p></o:p></p>',
   ])('keeps %j', (text) => expect(parseMarkdown({ text })).toEqual({ text, marks: [] }));
 
+  it('can send markers as typed, with the mentions', () => {
+    const mention = { type: 'mention', offset: 0, length: 2, value: 'a' };
+    const text = '@A 张**和李**已报名，好的~~明天见~~';
+    expect(asTyped({ text, marks: [mention, { type: 'marker', offset: 4, length: 2 }] })).toEqual({
+      text,
+      marks: [mention],
+    });
+  });
+
   it('keeps a mention whose name has markers', () =>
     expect(sent({ text: '**hi @A *b* c**', marks: [{ type: 'mention', offset: 5, length: 8, value: 'a' }] })).toBe(
       '<bold>hi <mention a>@A *b* c</></>',
     ));
 
-  it.each(['> ', '>', '[', '**a ', '[a](', '`', '||', 'a.co/'])('keeps the text after 10,000 times %j', (flood) => {
-    const { text, marks } = parseMarkdown({ text: `${flood.repeat(10_000)}end` });
-    expect(text.endsWith(`${flood.repeat(9_999)}end`)).toBe(true);
-    expect(marks!.length).toBeLessThan(2);
-  });
+  it.each(['> ', '>', '[', '**a ', '[a](', '`', '||', 'a.co/', 'a=`', '(*', "'"])(
+    'keeps the text after 10,000 times %j',
+    (flood) => {
+      const { text, marks } = parseMarkdown({ text: `${flood.repeat(10_000)}end` });
+      expect(text.endsWith(`${flood.repeat(9_999)}end`)).toBe(true);
+      expect(marks!.length).toBeLessThan(2);
+    },
+  );
 
   it('continues a long code block in the next message', () => {
     const parts = splitIntoMessages(parseMarkdown({ text: '```\naaaa\nbbbb\n```' }), 6);

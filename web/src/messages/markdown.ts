@@ -8,7 +8,8 @@ import type { StateInline, Token } from 'markdown-it';
 import type { Text, TextEntity } from '@kith/sdk/types';
 import { asText, sameText, trimmed, type RichText } from './entities.ts';
 import { findLinks } from './links.ts';
-import { continuesWord, createParser, isExplicit } from './markdown-parser.ts';
+import { emoticonMarkers, isAccidental, literalLength, stringEnds } from './literals.ts';
+import { createParser, isExplicit } from './markdown-parser.ts';
 import { flatten, hostOf, isSafeUrl, nestEntities, spansOf, type Span } from './spans.ts';
 
 /** The inline markers, by entity type. */
@@ -21,18 +22,17 @@ const maxSourceLength = 50_000;
 
 // The "text" rule is an optimization that would skip "|".
 const md = createParser('zero').enable(['backticks', 'emphasis', 'strikethrough', 'link']).disable('text');
-md.inline.ruler.before('backticks', 'apostrophe', apostrophe);
+md.inline.ruler.before('backticks', 'literal', literalBackticks);
 md.inline.ruler.push('spoiler', spoilerMarker);
 md.inline.ruler2.after('balance_pairs', 'spoiler', spoilerPairs);
 
-/** apostrophe keeps a backtick inside a word, as in don`t. */
-function apostrophe(state: StateInline, silent: boolean): boolean {
+/** literalBackticks skips the typed backticks that do not start code. */
+function literalBackticks(state: StateInline, silent: boolean): boolean {
   const { src, pos } = state;
-  if (src[pos] !== '`' || src[pos + 1] === '`' || !continuesWord(src[pos - 1]) || isExplicit(state.env, pos))
-    return false;
-  if (!silent) state.pending += '`';
-  state.pos++;
-  return true;
+  const length = src[pos] === '`' && !isExplicit(state.env, pos) ? literalLength(src, pos) : 0;
+  if (!silent) state.pending += src.slice(pos, pos + length);
+  state.pos += length;
+  return length > 0;
 }
 
 const pipe = 0x7c;
@@ -91,6 +91,7 @@ function protect({ text, marks = [] }: RichText, explicit: Set<number>): string 
     const closing = text.slice(from, to).search(/(\*\*|\|\||~~)(?![\w/])|_$/); // These end the formatting around a URL.
     hide([from, closing < 0 ? to : from + closing]);
   }
+  for (const at of emoticonMarkers(text)) hide([at, at + 1]);
   for (const { index } of text.matchAll(/\]\(/g)) if (!linkTarget(text, index)) units[index + 1] = '{';
   return units.join('');
 }
@@ -124,6 +125,7 @@ function inlineMatches(text: string, source: string, explicit: Set<number>): Mat
   md.inline.parse(source, md, { explicit }, tokens);
   const matches: Match[] = [];
   const open: Range[] = [];
+  const afterString = stringEnds(text);
   let at = 0;
   for (const { tag, nesting, markup, content } of tokens) {
     const start = at;
@@ -137,9 +139,10 @@ function inlineMatches(text: string, source: string, explicit: Set<number>): Mat
       const [from, inner] = open.pop()!;
       const target = tag === 'a' ? linkTarget(text, at) : undefined;
       at = target?.end ?? at + markup.length;
-      // *_* is an emoticon, and asterisks on different lines are corrections or footnotes.
-      const accidental = tag === 'em' && !explicit.has(from) && /\n|^\p{P}+$/u.test(text.slice(inner, start));
-      if (!accidental) matches.push(enclosed(typeOfTag[tag]!, from, [inner, start], at, target?.url));
+      const isOperator = tag === 'spoiler' && afterString.has(from); // As in SQL's 'a'||b||'c'.
+      const isLiteral = isOperator || (tag === 'em' && isAccidental(text, from, at));
+      if (explicit.has(from) || !isLiteral)
+        matches.push(enclosed(typeOfTag[tag]!, from, [inner, start], at, target?.url));
     } else at += content.length;
   }
   return matches;
@@ -176,13 +179,19 @@ export function parseMarkdown(typed: RichText): RichText {
   for (const cut of matches.flatMap((m) => m.cuts)) units.fill('', ...cut);
   const offsets = [0]; // Maps source offsets to message offsets.
   for (const unit of units) offsets.push(offsets.at(-1)! + unit.length);
-  const kept = written.marks!.filter((m) => m.type !== 'marker' && m.type !== 'literal');
+  const kept = asTyped(written).marks!;
   const entities = [...matches, ...kept.map((m) => ({ ...m, range: rangeOf(m) }))].map(
     ({ type, value, range: [from, to] }) => entity(type!, offsets[from]!, offsets[to]!, value),
   );
   const text = units.join('');
   return { text, marks: flatten(nestEntities({ text, entities })).map((s) => entity(s.type, s.from, s.to, s.value)) };
 }
+
+/** asTyped converts a text field's contents to a message without reading any markers. It keeps mentions. */
+export const asTyped = (typed: RichText): RichText => {
+  const { text, marks = [] } = trimmed(typed);
+  return { text, marks: marks.filter((m) => m.type !== 'marker' && m.type !== 'literal') };
+};
 
 const entity = (type: string, from: number, to: number, value?: string): TextEntity => ({
   type,

@@ -15,7 +15,7 @@ import { mentionQuery, insertMention, type RichText } from './entities.ts';
 /** Maximum number of members to load for autocomplete. Larger groups load a few, and are searched. */
 const most = 500;
 const few = 20;
-const isSearched = (conversation: number) => (dialog(conversation)?.info?.members ?? 0) > most;
+export const isSearched = (conversation: number) => (dialog(conversation)?.info?.members ?? 0) > most;
 const members = perConversation<readonly string[]>([]);
 
 /** loadMembers returns the IDs of a group's members, or only the first few in a large group. */
@@ -34,9 +34,10 @@ export async function loadMembers(conversation: number) {
 
 /** Usernames learned from successful lookups, by user ID. A user's card may omit the username. */
 const foundAs = new Map<string, string>();
+export const usernameOf = (p: Person) => p.username ?? foundAs.get(p.user_id) ?? '';
 
 /** seek finds members without scanning the group, by matching cached users and by exact username lookup. */
-async function seek(conversation_id: number, name: string): Promise<string[]> {
+export async function seek(conversation_id: number, name: string): Promise<string[]> {
   const listed = new Set(members(conversation_id).value);
   const met = matching(
     knownPeople().filter((p) => !listed.has(p.user_id)),
@@ -106,7 +107,7 @@ const shown = 6;
 /** matching returns the people with a name or username that starts with the query. */
 export function matching(people: readonly Person[], begun: string): Person[] {
   const word = wordsOf(begun).join(' ');
-  const names = (p: Person) => [p.username ?? foundAs.get(p.user_id) ?? '', ...nameOf(p).split(' ')];
+  const names = (p: Person) => [usernameOf(p), ...nameOf(p).split(' ')];
   return people.filter((p) => names(p).some((name) => foldName(name).startsWith(word))).slice(0, shown);
 }
 
@@ -117,20 +118,19 @@ function calledBy(p: Person, all: readonly Person[]): string {
   return all.some((other) => other.user_id !== p.user_id && first(other) === first(p)) ? nameOf(p) : first(p);
 }
 
+export const hasMentions = (d: Dialog) => d.info?.type === 'GROUP' || d.info?.type === 'TRIBE';
+export const mayMentionAll = (d: Dialog) => d.info?.type === 'GROUP' && moderates(d, 'MENTION_ALL');
+
 export function useMentions(d: Dialog, written: RichText, take: (next: RichText & { caret: number }) => void) {
   const conversation = d.conversation_id!;
   const caret = useSignal(0);
   const at = useSignal(0);
   const closed = useSignal(false);
-  const begun =
-    (d.info?.type === 'GROUP' || d.info?.type === 'TRIBE') && !closed.value
-      ? mentionQuery(written.text, caret.value)
-      : undefined;
+  const begun = hasMentions(d) && !closed.value ? mentionQuery(written.text, caret.value) : undefined;
   const all = useMembers(conversation, begun?.name);
   const found: (Person | 'all')[] = begun ? matching(all, begun.name) : [];
   // @all comes last, so that pressing Enter does not notify everyone by accident.
-  if (begun && 'all'.startsWith(begun.name.toLowerCase()) && d.info?.type === 'GROUP' && moderates(d, 'MENTION_ALL'))
-    found.push('all');
+  if (begun && 'all'.startsWith(begun.name.toLowerCase()) && mayMentionAll(d)) found.push('all');
   const now = Math.min(at.value, found.length - 1);
   const choose = (p: Person | 'all') => {
     const next =

@@ -43,6 +43,7 @@ export function renderSpans(
   return [...out, text.slice(from, to)];
 }
 
+/** mark renders a span. `dir` isolates it, so that it keeps its order and does not set the paragraph's direction. */
 function mark(
   { type, value, from }: Span,
   text: string,
@@ -52,13 +53,13 @@ function mark(
   switch (type) {
     case 'username':
       return (
-        <a class="mention" tabIndex={-1} href={toUsername(text.slice(1))}>
+        <a class="mention" dir="auto" tabIndex={-1} href={toUsername(text.slice(1))}>
           {inner}
         </a>
       );
     case 'hashtag':
       return tagged && isHashtag(text) ? (
-        <a class="mention" href={tagged(text.slice(1))}>
+        <a class="mention" dir="auto" href={tagged(text.slice(1))}>
           {inner}
         </a>
       ) : (
@@ -66,19 +67,25 @@ function mark(
       );
     case 'command': // A sender can give any range this type.
       return onCommand && /^\/[\w@]+$/.test(text) ? (
-        <button class="mention" tabIndex={-1} onClick={() => onCommand(text)}>
+        <button class="mention" dir="auto" tabIndex={-1} onClick={() => onCommand(text)}>
           {inner}
         </button>
       ) : (
         inner
       );
     case 'mention_all':
-      return <span class="me">{inner}</span>;
+      return (
+        <span class="me" dir="auto">
+          {inner}
+        </span>
+      );
     case 'mention':
       return value === me.value ? (
-        <span class="me">{inner}</span>
+        <span class="me" dir="auto">
+          {inner}
+        </span>
       ) : value ? (
-        <button class="mention" tabIndex={-1} onClick={() => void openPerson(value)}>
+        <button class="mention" dir="auto" tabIndex={-1} onClick={() => void openPerson(value)}>
           {inner}
         </button>
       ) : (
@@ -93,7 +100,7 @@ function mark(
     case 'strike':
       return <s>{inner}</s>;
     case 'code':
-      return <code>{inner}</code>;
+      return <code dir="ltr">{inner}</code>;
     case 'pre':
       return (
         <CodeBlock code={text} language={value}>

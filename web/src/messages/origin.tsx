@@ -22,7 +22,7 @@ export function Origin({ of: { forwarded, generated }, inline }: { of: OriginInf
   const made = typeof generated === 'object' ? !generated.notice : generated;
   if (!forwarded && !made) return null;
   return (
-    <span class={inline ? 'origin inline' : 'origin'}>
+    <span class={inline ? 'origin inline' : 'origin'} dir={inline ? 'auto' : undefined}>
       {forwarded && (
         <span>
           <Icon name="forward" small />

@@ -10,7 +10,7 @@ import { closeSheet, Sheet } from '../ui/sheet.tsx';
 import { toChat } from '../route.ts';
 import { formatShortTime, t } from '../i18n/all.ts';
 import { may } from './actions.tsx';
-import { previewText } from './preview.ts';
+import { PreviewText } from './bidi.tsx';
 import { pins, setPinned } from './pins.tsx';
 
 export function Pins({ conversation }: { conversation: number }) {
@@ -38,7 +38,7 @@ export function Pins({ conversation }: { conversation: number }) {
                   <span class="tiny soft">{formatShortTime(m.at)}</span>
                 </span>
                 <span class="three" dir="auto">
-                  {previewText(m.body)}
+                  <PreviewText message={m.body} />
                 </span>
               </span>
             </a>

@@ -8,11 +8,12 @@ import { throttled } from '../api/throttle.ts';
 import { isExpired, type Message } from '@kith/sdk/log';
 import { enqueue } from '../store/outbox.ts';
 import { onEvent } from '../store/sync.ts';
+import { serverNow } from '../store/time.ts';
 import { Icon } from '../ui/icons.tsx';
 import { openSheet } from '../ui/sheet.tsx';
 import { toChat } from '../route.ts';
 import { t } from '../i18n/index.ts';
-import { previewText } from './preview.ts';
+import { PreviewText } from './bidi.tsx';
 
 const known = new Map<number, Signal<readonly PinItem[]>>();
 
@@ -59,7 +60,7 @@ onEvent((event) => {
 setInterval(() => {
   if (connected.value) return;
   for (const there of known.values()) {
-    const left = there.value.filter((p) => !isExpired(p.message as Message, Date.now()));
+    const left = there.value.filter((p) => !isExpired(p.message as Message, serverNow()));
     if (left.length < there.value.length) there.value = left;
   }
 }, 1000);
@@ -91,10 +92,10 @@ export function PinnedBar({ conversation }: { conversation: number }) {
   return (
     <div class="pinned">
       <Icon name="pin" small />
-      <a class="cut grow" href={toChat(conversation, message.seq)}>
-        <b>{t.pinned}</b>{' '}
-        <span class="soft" dir="auto">
-          {previewText(message.body)}
+      <a class="labeled grow" href={toChat(conversation, message.seq)}>
+        <b>{t.pinned} </b>
+        <span class="soft cut" dir="auto">
+          <PreviewText message={message.body} />
         </span>
       </a>
       {others.length > 0 && (

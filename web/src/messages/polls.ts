@@ -7,6 +7,7 @@ import { perConversation } from '../store/per-conversation.ts';
 import type { Message } from '@kith/sdk/log';
 import { pending, enqueue } from '../store/outbox.ts';
 import { onEvent } from '../store/sync.ts';
+import { serverNow } from '../store/time.ts';
 import { pollOf } from './preview.ts';
 
 /** Polls by seq. Null means that the message is marked as a poll, but the server has no such poll. */
@@ -106,7 +107,7 @@ export function toggleOption(poll: PollItem, option: number): number[] {
   return poll.multiple ? [...mine, option].sort((a, b) => a - b) : [option];
 }
 
-export const isOver = (poll: PollItem, now = Date.now()) =>
+export const isOver = (poll: PollItem, now = serverNow()) =>
   Boolean(poll.result?.closed || (poll.closes_at && now >= poll.closes_at));
 
 /**

@@ -40,12 +40,24 @@ export interface ScheduledMessage {
 export const sendLater = (conversation: number, message: ScheduledMessage) =>
   enqueue('Timers.Schedule', { conversation_id: conversation, ...message });
 
-/** Submit sends the composer's text, or schedules it if `at` is set. */
-export type Submit = (at?: number, silent?: boolean) => void;
+export interface SendOptions {
+  at?: number; // Schedules the message for this server time.
+  silent?: boolean;
+  unformatted?: boolean; // Keeps Markdown markers as typed.
+}
 
-/** sendMenu opens the Send button's menu, for sending silently or later. */
-export function sendMenu(event: Event, submit: Submit, canSchedule: boolean) {
+/** Submit sends the composer's text. */
+export type Submit = (options?: SendOptions) => void;
+
+/** SendChoices lists the optional items of the Send button's menu. */
+export interface SendChoices {
+  canSchedule: boolean;
+  canFormat: boolean;
+}
+
+/** sendMenu opens the Send button's menu, for sending silently, unformatted or later. */
+export function sendMenu(event: Event, submit: Submit, choices: SendChoices) {
   event.preventDefault();
   const place = menuPosition(event);
-  void import('./scheduled.tsx').then((m) => m.openSendMenu(place, submit, canSchedule));
+  void import('./scheduled.tsx').then((m) => m.openSendMenu(place, submit, choices));
 }

@@ -6,13 +6,14 @@ import { useEffect } from 'preact/hooks';
 import { connected } from '../api/socket.ts';
 import type { ScheduledItem } from '@kith/sdk/types';
 import { discard, pending, enqueue } from '../store/outbox.ts';
+import { serverNow } from '../store/time.ts';
 import { Icon, type IconName } from '../ui/icons.tsx';
 import { openMenu, type MenuPosition } from '../ui/menu.tsx';
 import { Switch } from '../ui/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
 import { formatFutureTime, t } from '../i18n/all.ts';
-import { previewText } from './preview.ts';
-import { fetchScheduled, scheduledIn, type Submit } from './schedule.ts';
+import { PreviewText } from './bidi.tsx';
+import { fetchScheduled, scheduledIn, type SendChoices, type Submit } from './schedule.ts';
 import { asText, applyInput } from './entities.ts';
 import { parseMarkdown, toMarkdown } from './markdown.ts';
 import { useTextTools } from './text-tools.tsx';
@@ -39,7 +40,7 @@ function ScheduledList({ conversation }: { conversation: number }) {
           <li key={id}>
             <span class="grow">
               <span class="three" dir="auto">
-                {previewText({ content: request.content })}
+                <PreviewText message={{ content: request.content }} />
               </span>
               <span class="small soft">
                 {formatFutureTime(request.at!)} · {t.sending}
@@ -67,7 +68,7 @@ function Item({ conversation: conversation_id, item }: { conversation: number; i
     <li>
       <span class="grow">
         <span class="three" dir="auto">
-          {previewText({ content: item.content })}
+          <PreviewText message={{ content: item.content }} />
         </span>
         <span class="small soft">
           {going
@@ -101,7 +102,7 @@ export const Time = ({ at, set }: { at: number; set: (at: number) => void }) => 
       type="datetime-local"
       required
       aria-label={t.when}
-      min={toField(Date.now())}
+      min={toField(serverNow())}
       value={toField(at)}
       onInput={(e) => {
         const at = new Date(e.currentTarget.value).getTime();
@@ -166,22 +167,27 @@ function Change({ conversation, item }: { conversation: number; item: ScheduledI
   );
 }
 
-export const openSendMenu = (place: MenuPosition, choose: Submit, canSchedule: boolean) =>
+export const openSendMenu = (place: MenuPosition, choose: Submit, { canSchedule, canFormat }: SendChoices) =>
   openMenu(place, t.sendOptions, [
-    { icon: 'quiet', name: t.sendSilently, act: () => choose(undefined, true) },
-    ...(canSchedule ? timePresets(Date.now()) : []).map(({ when, at }) => ({
+    { icon: 'quiet', name: t.sendSilently, act: () => choose({ silent: true }) },
+    canFormat && { icon: 'code', name: t.sendUnformatted, act: () => choose({ unformatted: true }) },
+    ...(canSchedule ? timePresets(serverNow()) : []).map(({ when, at }) => ({
       icon: 'clock' as const,
       name: t.moments[when](formatFutureTime(at)),
-      act: () => choose(at),
+      act: () => choose({ at }),
     })),
-    canSchedule && { icon: 'clock', name: t.chooseTime, act: () => pickDateTime(choose) },
+    canSchedule && {
+      icon: 'clock',
+      name: t.chooseTime,
+      act: () => pickDateTime((at, silent) => choose({ at, silent })),
+    },
   ]);
 
 /** pickDateTime opens a date and time picker. */
 export const pickDateTime = (choose: (at: number, silent: boolean) => void) =>
   openSheet(() => {
     const silent = useSignal(false);
-    const at = useSignal(Math.ceil((Date.now() + 3_600_000) / 900_000) * 900_000);
+    const at = useSignal(Math.ceil((serverNow() + 3_600_000) / 900_000) * 900_000);
     return (
       <Sheet title={t.sendLater}>
         <form

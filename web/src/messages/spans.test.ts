@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import serverSource from '../../../actors/conversation/content_rights.go?raw';
 import bareLinkCases from '../../../actors/conversation/testdata/bare_links.json';
-import linkCases from '../../../internal/service/publicpages/testdata/links.json';
+import linkCases from '../../../internal/links/testdata/links.json';
 import type { TextEntity } from '@kith/sdk/types';
 import { commonTLDs } from './links.ts';
-import { flatten, hostOf, matchesHost, spansOf, type Span } from './spans.ts';
+import { findTypedMentions, flatten, hostOf, matchesHost, spansOf, type Span } from './spans.ts';
 
 /** drawn writes parts as tags, to see what is in what. */
 function drawn(text: string, entities: TextEntity[] = []): string {
@@ -96,4 +96,15 @@ it('detects bot commands only on request, and not in paths, links or code', () =
       .map((s) => text.slice(s.from, s.to));
   expect(commands(true)).toEqual(['/help', '/buy@shop_bot']);
   expect(commands(false)).toEqual([]);
+});
+
+describe('findTypedMentions', () => {
+  const names = (text: string, entities: TextEntity[] = []) => findTypedMentions({ text, entities }).map((m) => m.name);
+  it('finds names in any script', () =>
+    expect(names('@all, (@ann_lee) 你好＠小明，@Вера.')).toEqual(['all', 'ann_lee', '小明', 'Вера']));
+  it('ignores addresses, paths and commands', () =>
+    expect(names('a@all.org https://a.b/?x=@all @types/node /start@shop_bot')).toEqual([]));
+  it.each(['code', 'quote', 'mention'])('ignores a %s', (type) =>
+    expect(names('@all @bob', [{ type, length: 4 }])).toEqual(['bob']),
+  );
 });

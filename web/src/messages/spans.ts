@@ -93,3 +93,19 @@ function nest(row: Span[], end: number, depth = 0): Span[] {
   }
   return out;
 }
+
+/** Matches "@name" in any script, but not part of an email address, a path or a bot command. */
+const typedMention =
+  /(?<![\p{sc=Latin}\p{sc=Cyrl}\d_@/])[@＠][\p{L}\p{M}\p{N}_]{1,32}(?![\p{L}\p{M}\p{N}_@]|[./-]\w)/gu;
+
+/** findTypedMentions returns the "@name" ranges that are not yet mentions. It ignores code, links and quotations. */
+export function findTypedMentions(said: Text): { offset: number; length: number; name: string }[] {
+  const spans = flatten(spansOf(said));
+  const excludes = (s: Span, from: number, to: number) =>
+    s.from < to &&
+    from < s.to &&
+    (['mention', 'mention_all', 'link', 'code', 'pre', 'quote'].includes(s.type) || from < s.from || s.to < to);
+  return [...(said.text ?? '').matchAll(typedMention)]
+    .filter(({ 0: word, index }) => !spans.some((s) => excludes(s, index, index + word.length)))
+    .map(({ 0: word, index }) => ({ offset: index, length: word.length, name: word.slice(1) }));
+}

@@ -17,6 +17,7 @@ import {
 import { lastError } from '../store/outbox.ts';
 import { dialog, log, me } from '../store/state.ts';
 import { catchingUp, type DetachedLog } from '../store/sync.ts';
+import { serverNow } from '../store/time.ts';
 import { modalCount } from '../ui/sheet.tsx';
 import { t } from '../i18n/index.ts';
 import { loadAround, loadMore, onMessageChanges, mergeWithLatest } from './paging.ts';
@@ -100,7 +101,7 @@ export class HistoryView {
   /** shown returns the messages to render. While lost() is true, it keeps returning the previous messages. */
   shown(): Message[] {
     const rows = messagesInWindow(this.log(), this.window.value);
-    if (!connected.value) this.changeRows((part) => without(part, expired(part.rows, Date.now())));
+    if (!connected.value) this.changeRows((part) => without(part, expired(part.rows, serverNow())));
     if (!this.lost()) this.rows = this.page.atEnd ? rows.slice(-most()) : rows.slice(0, most());
     return this.rows;
   }

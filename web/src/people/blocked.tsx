@@ -8,6 +8,7 @@ import { moveFocus } from '../ui/keyboard.ts';
 import { openSheet, Sheet } from '../ui/sheet.tsx';
 import { fetchAllPages, userResource, type Action } from '../store/resource.ts';
 import { nameOf, person } from '../store/state.ts';
+import { serverNow } from '../store/time.ts';
 import { formatShortTime } from '../i18n/all.ts';
 import { t } from '../i18n/all.ts';
 import { strings } from './strings.ts';
@@ -16,7 +17,7 @@ import { strings } from './strings.ts';
 export function applyAction(blocked: readonly BlockedPerson[], { method, request }: Action): readonly BlockedPerson[] {
   if (method !== 'Privacy.Block' && method !== 'Privacy.Unblock') return blocked;
   const others = blocked.filter((b) => b.user_id !== request.user_id);
-  return method === 'Privacy.Block' ? [{ user_id: request.user_id, at: Date.now() }, ...others] : others;
+  return method === 'Privacy.Block' ? [{ user_id: request.user_id, at: serverNow() }, ...others] : others;
 }
 
 export const blocked = userResource<readonly BlockedPerson[]>({

@@ -4,6 +4,7 @@ import { computed } from '@preact/signals';
 import type { SavedContact } from '@kith/sdk/types';
 import { fetchAllPages, userResource, type Action } from '../store/resource.ts';
 import { updatePeople, person } from '../store/state.ts';
+import { serverNow } from '../store/time.ts';
 
 /** applyAction optimistically applies a pending action to the contacts. */
 export function applyAction(contacts: readonly SavedContact[], { method, request }: Action): readonly SavedContact[] {
@@ -28,7 +29,7 @@ const newFor = 7 * 86_400_000;
 
 /** The IDs of imported contacts who joined in the last 7 days. */
 export const newcomers = computed(
-  () => new Set(contacts.value.filter((c) => c.newcomer && c.at! > Date.now() - newFor).map((c) => c.user_id)),
+  () => new Set(contacts.value.filter((c) => c.newcomer && c.at! > serverNow() - newFor).map((c) => c.user_id)),
 );
 
 interface ContactName {

@@ -2,6 +2,7 @@
 
 import type { PendingFriend } from '@kith/sdk/types';
 import { fetchAllPages, userResource, type Action } from '../store/resource.ts';
+import { serverNow } from '../store/time.ts';
 
 /** applyAction optimistically applies a pending action to the friend requests. */
 export function applyAction(pending: readonly PendingFriend[], { method, request }: Action): readonly PendingFriend[] {
@@ -13,7 +14,7 @@ export function applyAction(pending: readonly PendingFriend[], { method, request
     case 'Friends.SendRequest': // Only the server can check answers, so requests with answers are not added.
       return request.answers?.length || pending.some((p) => p.user_id === request.user_id)
         ? pending
-        : [...pending, { user_id: request.user_id, sent: true, at: Date.now(), text: request.text }];
+        : [...pending, { user_id: request.user_id, sent: true, at: serverNow(), text: request.text }];
     default:
       return pending;
   }

@@ -12,6 +12,7 @@ import { isMuted } from '../store/dialog.ts';
 import { userResource } from '../store/resource.ts';
 import { archived, chats, dialog, dialogs, tribes } from '../store/state.ts';
 import { onEvent } from '../store/sync.ts';
+import { serverNow } from '../store/time.ts';
 import { language } from '../i18n/index.ts';
 import { setPushEnabled, pushEnabled } from './entry.ts';
 import type { CallAction, PushPayload, LockName } from './types.ts';
@@ -123,7 +124,7 @@ const active = computed(() => pushEnabled.value && permission.value === 'granted
 function isRead({ tag, conversation_id, seq = 0, post, expires_at = 0 }: PushPayload): boolean {
   const at = route.peek();
   if (tag.startsWith('p:')) return false; // See the effect on personNotices.
-  if (tag.startsWith('call:')) return expires_at < Date.now(); // An offline browser misses the retraction.
+  if (tag.startsWith('call:')) return expires_at < serverNow(); // An offline browser misses the retraction.
   if (tag === 'm') return at.at === 'chat' && isSecret(at.conversation); // The push does not name its secret chat.
   if (tag.startsWith('r:')) return at.at === 'chat' && at.conversation === conversation_id && at.seq === seq; // Reminders refer to already read messages, so ignore the read marker.
   if (!post && !seq) return at.at === 'tribes' && at.path[0] === 'activity';

@@ -10,6 +10,7 @@ import { Icon } from '../ui/icons.tsx';
 import { DownloadButton } from './controls.tsx';
 import { describeScope } from './decisions.tsx';
 import { strings } from './strings.ts';
+import { serverNow } from '../store/time.ts';
 
 export function RequestSummary({ case: { kind, request = {} }, entries }: CasePanelProps) {
   if (kind !== 'RIGHTS') return null;
@@ -63,7 +64,7 @@ const ReadyCopy = ({ caseId, copy, reload }: { caseId: number; copy: DataCopy; r
       {joinLabels(formatDateTime(copy.approved_at!), formatBytes(copy.bytes!), strings.downloads(copy.downloads ?? 0))}
     </p>
     <p class="small soft">SHA-256: {copy.sha256}</p>
-    {(copy.download_until ?? 0) > Date.now() ? (
+    {(copy.download_until ?? 0) > serverNow() ? (
       <DownloadButton
         save={(onProgress) =>
           download(`/v1/cases/${caseId}/copies/${copy.id}`, `case-${caseId}-${copy.id}.zip`, onProgress).then(reload)

@@ -256,7 +256,7 @@ function RoomComposer({ visit }: { visit: RoomSession }) {
     return (
       <p class="closed small soft" role="status">
         {until
-          ? strings.mutedUntil(sameDay(until, Date.now()) ? formatTime(until) : formatDateTime(until))
+          ? strings.mutedUntil(sameDay(until, serverNow()) ? formatTime(until) : formatDateTime(until))
           : strings.muted}
       </p>
     );

@@ -5,6 +5,7 @@ import { signal, type Signal } from '@preact/signals';
 import { call, socket, type KithError } from '../api/socket.ts';
 import type { GetRoomResponse, RoomMessage } from '@kith/sdk/types';
 import { onEvent } from '../store/sync.ts';
+import { serverNow } from '../store/time.ts';
 
 /** A Line is a message or, if `said` is missing, a marker for a lost connection. */
 export interface Line {
@@ -79,7 +80,7 @@ export function enterRoom({ conversation_id, about, lines, inside, out, stirred 
     inside.value = false;
   });
   subscription.on('subscribed', () => {
-    if (about.value && (!lines.value.length || lines.value.at(-1)!.said)) add(Date.now());
+    if (about.value && (!lines.value.length || lines.value.at(-1)!.said)) add(serverNow());
     inside.value = true;
     ask().catch((no: KithError) => {
       if (!no.retryable || !about.value) refused(no);

@@ -4,6 +4,7 @@ import { signal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { route, toSettings } from '../route.ts';
 import { autosave, load } from '../store/persist.ts';
+import { serverNow } from '../store/time.ts';
 import { Icon } from '../ui/icons.tsx';
 import { ownSanctions } from './state.ts';
 import { strings } from './strings.ts';
@@ -23,7 +24,7 @@ export function SanctionNotice() {
   useEffect(() => {
     if (viewing) seenThrough.value = Math.max(0, ...all.map((s) => s.at!));
   }, [viewing, all]);
-  const since = Math.max(seenThrough.value, Date.now() - noticePeriod);
+  const since = Math.max(seenThrough.value, serverNow() - noticePeriod);
   const limited = all.some((s) => s.kind === 'LIMITED' && s.state === 'ACTIVE');
   const unseen = all.some(
     (s) => (s.kind === 'REMOVED' || s.kind === 'DELISTED') && s.state !== 'LIFTED' && s.at! > since,

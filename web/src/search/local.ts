@@ -6,7 +6,7 @@ import type { Content, FoundMessage, FoundWord } from '@kith/sdk/types';
 import type { SearchHit } from '@kith/sdk/encryption/engine/api';
 import { hasEncryptedChats } from '../encryption/entry.tsx';
 import { deviceState, engine } from '../encryption/state.ts';
-import { captionOf, itemsOf } from '../files/content.ts';
+import { itemsOf, textOf } from '../files/content.ts';
 import { debounceMs } from '../i18n/search.ts';
 import { findLinks } from '../messages/links.ts';
 import { maskSpoilers } from '../messages/spans.ts';
@@ -60,7 +60,7 @@ async function search(text: string, { within, from, kind, when }: Filters): Prom
 function toFound({ conversation_id, message }: SearchHit, query: string) {
   const { seq, at, by, body } = message as Message;
   const content = body.content ?? {};
-  const excerpt = content.text ? maskSpoilers(content.text) : captionOf(content) || (content.file?.name ?? '');
+  const excerpt = maskSpoilers(textOf(content)) || (content.file?.name ?? '');
   const kinds = kindsOf(content);
   return { conversation_id, seq, at, by, excerpt, words: matches(excerpt, query), kind: kinds[0], kinds };
 }

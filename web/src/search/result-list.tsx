@@ -4,13 +4,14 @@ import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import { connected } from '../api/socket.ts';
 import { isSpambot, SpambotRow } from '../sanctions/spambot.tsx';
 import { throttled } from '../api/throttle.ts';
-import type { FoundConversation, FoundMessage } from '@kith/sdk/types';
+import type { FoundConversation, FoundMessage, Text, TextEntity } from '@kith/sdk/types';
 import { directWith } from '../dialogs/direct.ts';
 import { authorOf, titleOf } from '../dialogs/list.tsx';
 import { ChatAvatar, GroupAvatar, PersonAvatar } from '../ui/avatar.tsx';
 import { Icon, type IconName } from '../ui/icons.tsx';
 import { UserBadge } from '../ui/badge.tsx';
 import { Skeleton } from '../ui/skeleton.tsx';
+import { IsolatedText } from '../messages/bidi.tsx';
 import { Origin } from '../messages/origin.tsx';
 import { PublicChatRow, usePublicSuggestions } from '../public/search.tsx';
 import { strings as ofPublic } from '../public/strings.ts';
@@ -295,7 +296,7 @@ function Hit({ hit }: { hit: FoundMessage }) {
             {hit.comment ? (
               <>
                 <Icon name="chats" small />
-                <span class="sr">{strings.comment} </span>
+                <bdi class="sr">{strings.comment} </bdi>
               </>
             ) : null}
             {signed && (
@@ -307,15 +308,25 @@ function Hit({ hit }: { hit: FoundMessage }) {
             {kind && (
               <>
                 <Icon name={icons[kind]} small />
-                <span class={hit.excerpt ? 'sr' : undefined}>{nameOfKind(kind)} </span>
+                <bdi class={hit.excerpt ? 'sr' : undefined}>{nameOfKind(kind)} </bdi>
               </>
             )}
-            {splitHighlights(hit).map((piece, i) => (i % 2 ? <mark>{piece}</mark> : piece))}
+            <IsolatedText {...highlighted(splitHighlights(hit))} />
           </p>
         </span>
       </a>
     </li>
   );
+}
+
+/** highlighted joins pieces of text, of which every second one is a match. */
+function highlighted(pieces: string[]): Text {
+  const said = { text: '', entities: [] as TextEntity[] };
+  for (const [i, piece] of pieces.entries()) {
+    if (i % 2) said.entities.push({ type: 'highlight', offset: said.text.length, length: piece.length });
+    said.text += piece;
+  }
+  return said;
 }
 
 const nameOfKind = (kind: keyof typeof icons) =>

@@ -45,7 +45,8 @@ export function PackEditor({ pack, done }: { pack: StickerPack; done: (id: strin
         break;
       }
       try {
-        const blob = await toStickerImage(file);
+        const { blob, warning } = await toStickerImage(file);
+        if (warning) errors.value = [...errors.value, warning];
         items.value = [...items.value, { ref: randomId(), blob }];
       } catch (error) {
         errors.value = [...errors.value, (error as Error).message];

@@ -36,7 +36,9 @@ export function StickerImage({ sticker, place }: Props) {
   const [box, near] = useNearViewport();
   const ref = sticker.media?.ref;
   const builtin = sticker.pack === 'builtin'; // One download serves the picker and all messages.
-  const size = place || builtin ? 'medium' : 'small';
+  // Thumbnails are still. The server limits the size of the original only for a sticker in a pack.
+  const moves = place && sticker.pack && !matchMedia('(prefers-reduced-motion: reduce)').matches;
+  const size = moves && !builtin ? '' : place || builtin ? 'medium' : 'small';
   const cached = useFile({ ref }, undefined).url; // The picker's copy avoids a flicker after sending.
   const { url = cached, trouble } = useFile(builtin ? { ref } : { ...place, ref }, near ? size : undefined);
   const gone = isFinal(trouble);

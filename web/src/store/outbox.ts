@@ -1,7 +1,7 @@
 // The app's rules for the SDK's outbox: sharing it between tabs, disappearing message timers, and what the user
 // sees when a command fails.
 
-import type { KithError, Method, Reply, Request } from '@kith/sdk';
+import { textOf, type KithError, type Method, type Reply, type Request } from '@kith/sdk';
 import { laneOf, mayBeSent, uploading, type EnqueueOptions, type OutboxItem } from '@kith/sdk/core';
 import { signal } from '@preact/signals';
 import { core } from '../api/core.ts';
@@ -137,7 +137,19 @@ function isSafeToRepeat({ method, request }: OutboxItem) {
 /** Items older than this, in ms, may have been sent by another tab. It must stay below the SDK's 1-hour retry margin. */
 const maxFreshAge = 60_000;
 
-policy.beforeSend = (item) => (Date.now() - item.at < maxFreshAge ? undefined : firstSentInAnyTab(item));
+policy.beforeSend = (item) => {
+  const sent = Date.now() - item.at < maxFreshAge ? undefined : firstSentInAnyTab(item);
+  if (item.method !== 'Messages.Send' && item.method !== 'Timers.Schedule') return sent;
+  const { request } = item as OutboxItem<'Messages.Send'>;
+  if (!textOf(request.content).text?.includes('@')) return sent;
+  // Typed mentions are resolved only now, because the lookup needs a connection and must not reorder messages.
+  const content = import('../messages/typed-mentions.ts')
+    .then((m) => m.withTypedMentions(request.conversation_id!, request.content!))
+    .catch(() => request.content); // The message matters more than its notification.
+  return Promise.all([sent, content]).then(
+    ([fields, content]) => ({ ...fields, request: { ...request, content } }) as Partial<OutboxItem>,
+  );
+};
 
 /**
  * firstSentInAnyTab returns when another tab first sent an item, or now if no tab has. If the item is gone

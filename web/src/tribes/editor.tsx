@@ -5,7 +5,7 @@ import { call } from '../api/socket.ts';
 import type { AudienceItem, Content, PostItem, Readers, ReadersKind } from '@kith/sdk/types';
 import { PreviewBar, useDraftPreview } from '../cards/draft-preview.tsx';
 import { itemsOf, takesCaption, withCaption, textOf } from '../files/content.ts';
-import { openFilePicker } from '../files/picker.ts';
+import { filesOf, openFilePicker } from '../files/picker.ts';
 import { inspectFile, type PickedFile } from '../files/inspect.ts';
 import { formatPlayTime } from '../i18n/play-time.ts';
 import { useObjectUrl } from '../files/common.tsx';
@@ -127,10 +127,11 @@ function PostEditor({ dialog: d, rights, draft }: { dialog: Dialog; rights: Righ
     draft.value = poll ? { ...draft.value, poll: undefined } : blank; // After publishing a poll, keep the text draft.
   };
   const mayAdd = !poll && rights.includes('SEND_IMAGES');
-  const taken = (e: Event, data: DataTransfer | null) => {
-    if (!data?.files.length || data.types.includes('text/html')) return;
+  const taken = (e: ClipboardEvent | DragEvent) => {
+    const files = filesOf(e);
+    if (!files?.length) return;
     e.preventDefault();
-    if (mayAdd) void addImages(draft, rights, [...data.files]);
+    if (mayAdd) void addImages(draft, rights, files);
   };
   const tool = (icon: IconName, name: string, act: () => void, on?: boolean) => (
     <button type="button" class="icon" aria-label={name} title={name} aria-pressed={on} onClick={act}>
@@ -142,9 +143,9 @@ function PostEditor({ dialog: d, rights, draft }: { dialog: Dialog; rights: Righ
       <form
         class="form fixed writing"
         onSubmit={submit}
-        onPaste={(e) => taken(e, e.clipboardData)}
+        onPaste={taken}
         onDragOver={(e) => e.preventDefault()}
-        onDrop={(e) => taken(e, e.dataTransfer)}
+        onDrop={taken}
       >
         <div class="scroll">
           {poll ? (
@@ -395,7 +396,7 @@ export function edit(item: PostItem, renew: () => Promise<void>) {
         ? { post: { ...old.post, text: words.text ? words : undefined } }
         : old.text
           ? { text: words }
-          : withCaption(old, draft.value.text.trim());
+          : withCaption(old, words);
       enqueue('Messages.Edit', { conversation_id, seq, content }).then(renew, () => openSheet(Edit));
     };
     return (

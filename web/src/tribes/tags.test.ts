@@ -26,3 +26,7 @@ test('an edit marks hashtags anew, and keeps mentions', () => {
 test.each(['＃海', 'こんにちは#海', '👋#海'])('finds the hashtag in %s', (text) =>
   expect(withHashtags({ text }).entities).toEqual([{ type: 'hashtag', offset: text.length - 2, length: 2 }]),
 );
+
+test.each(['#قایق\u200cرانی', '#col·legi'])('takes the whole word in %s', (text) =>
+  expect(withHashtags({ text }).entities).toEqual([{ type: 'hashtag', offset: 0, length: text.length }]),
+);

@@ -9,10 +9,10 @@ const most = 10;
 
 /**
  * A hashtag must contain a letter. It can't start in the middle of a word, except in scripts written
- * without spaces.
+ * without spaces. Joiners and the middle dot occur inside words in Persian, Sinhala and Catalan.
  */
 const hashtag =
-  /(?:(?<![\p{L}\p{N}_&/#])|(?<=[\p{sc=Han}\p{scx=Hira}\p{scx=Kana}\p{sc=Hang}\p{sc=Thai}\p{sc=Lao}\p{sc=Khmr}\p{sc=Mymr}]))[#＃](?=[\p{N}_]*\p{L})[\p{L}\p{M}\p{N}_]{1,64}/gu;
+  /(?:(?<![\p{L}\p{N}_&/#])|(?<=[\p{sc=Han}\p{scx=Hira}\p{scx=Kana}\p{sc=Hang}\p{sc=Thai}\p{sc=Lao}\p{sc=Khmr}\p{sc=Mymr}]))[#＃](?=[\p{N}_]*\p{L})(?:[\p{L}\p{M}\p{N}_]|[\p{Join_Control}·](?=\p{L})){1,64}/gu;
 
 /** excludes reports whether a span prevents a hashtag in the range [from, to). Entities must not overlap partially. */
 const excludes = (s: Span, from: number, to: number) =>

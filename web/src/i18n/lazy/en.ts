@@ -321,6 +321,7 @@ export const en = {
   sendLater: 'Schedule message',
   sendOptions: 'Send options',
   sendSilently: 'Send without sound',
+  sendUnformatted: 'Send without formatting',
   withoutSound: 'Without sound',
   moments: {
     inAnHour: (when: string) => `In an hour, ${when}`,

@@ -290,6 +290,7 @@ export const ru: LazyStrings = {
   sendLater: 'Отправить позже',
   sendOptions: 'Варианты отправки',
   sendSilently: 'Отправить без звука',
+  sendUnformatted: 'Отправить без форматирования',
   withoutSound: 'Без звука',
   moments: {
     inAnHour: (when) => `Через час, ${when}`,

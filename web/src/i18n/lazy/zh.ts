@@ -258,6 +258,7 @@ export const zh: LazyStrings = {
   sendLater: '定时发送',
   sendOptions: '发送选项',
   sendSilently: '静音发送',
+  sendUnformatted: '不带格式发送',
   withoutSound: '静音',
   moments: {
     inAnHour: (when) => `一小时后，${when}`,

@@ -25,6 +25,8 @@ export const en = {
   removeSticker: (n: number) => `Remove sticker ${n}`,
   packFull: (limit: number) => `A pack can have up to ${limit} stickers.`,
   notImage: (name: string) => `Can’t open ${name}. Choose a PNG, JPEG, WebP or GIF image.`,
+  madeStill: (name: string, side: number, megabytes: number) =>
+    `${name} won’t move. An animated sticker must be a GIF, WebP or PNG of up to ${side} × ${side} pixels and ${megabytes} MB.`,
   tooManyPixels: (name: string, megapixels: number) =>
     `${name} is too large. Choose an image of up to ${megapixels} megapixels.`,
 };

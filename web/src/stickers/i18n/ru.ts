@@ -25,5 +25,7 @@ export const ru: Strings = {
   removeSticker: (n) => `Удалить стикер ${n}`,
   packFull: (limit) => `В наборе может быть не больше ${limit} стикеров.`,
   notImage: (name) => `Не удалось открыть ${name}. Выберите картинку PNG, JPEG, WebP или GIF.`,
+  madeStill: (name, side, megabytes) =>
+    `${name} будет без анимации. Для анимированного стикера нужен GIF, WebP или PNG размером до ${side} × ${side} пикселей и до ${megabytes} МБ.`,
   tooManyPixels: (name, megapixels) => `Файл ${name} слишком большой. Выберите картинку до ${megapixels} Мп.`,
 };

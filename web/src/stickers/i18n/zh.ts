@@ -24,5 +24,7 @@ export const zh: Strings = {
   removeSticker: (n) => `移除第 ${n} 张贴纸`,
   packFull: (limit) => `一个贴纸包最多可包含 ${limit} 张贴纸。`,
   notImage: (name) => `无法打开 ${name}。请选择 PNG、JPEG、WebP 或 GIF 图片。`,
+  madeStill: (name, side, megabytes) =>
+    `${name} 将显示为静态图片。动态贴纸须为 GIF、WebP 或 PNG，且不超过 ${side} × ${side} 像素和 ${megabytes} MB。`,
   tooManyPixels: (name, megapixels) => `${name} 太大。请选择不超过 ${megapixels * 100} 万像素的图片。`,
 };

@@ -19,7 +19,6 @@ const isWebUrl = (url: string) => /^https?:\/\/[^/\\?# ]\P{Cc}*$/iu.test(url) &&
 const isLinkTarget = (url: string) => isWebUrl(url) || /^(mailto|tel):[^/\\?# \p{Cc}]\P{Cc}*$/iu.test(url);
 
 const name = v.optional(text(limits.name));
-const caption = v.optional(text(limits.caption));
 const duration_ms = v.optional(count(2 ** 32 - 1));
 const size = { width: v.optional(count(limits.pixels)), height: v.optional(count(limits.pixels)) };
 const blur = v.optional(binary(64));
@@ -27,18 +26,6 @@ const blur = v.optional(binary(64));
 const media = (mime: RegExp) =>
   v.object({ ref: fileRef, mime: v.optional(v.pipe(text(limits.name), v.regex(mime))), bytes: v.optional(count()) });
 const imageFile = media(/^image\/(jpeg|png|webp|gif|avif)$/); // SVG can contain scripts.
-
-const image = v.object({ media: imageFile, ...size, caption, blur, once: v.optional(v.literal(false)) });
-const video = v.object({ media: media(/^video\//), ...size, duration_ms, caption, poster: v.optional(image) });
-
-const link = v.object({
-  url: v.pipe(text(limits.url), v.check(isWebUrl)),
-  title: name,
-  description: name,
-  media: v.optional(imageFile),
-  ...size,
-  blur,
-});
 
 /** Other entity types, such as polls, refer to data on the server, and are removed. */
 const entityTypes = /^(bold|italic|underline|strike|spoiler|code|pre|quote|link|url|mention|mention_all|hashtag)$/;
@@ -54,16 +41,31 @@ function areNested(entities: TextEntity[], textLength: number): boolean {
   return ranges.every(([from, to]) => to <= textLength && !ranges.some(([a, b]) => from < a && a < to && to < b));
 }
 
+const entities = v.optional(
+  v.pipe(
+    v.array(entity),
+    v.maxLength(limits.entities),
+    v.filterItems((e) => entityTypes.test(e.type)),
+  ),
+);
+const caption = { caption: v.optional(text(limits.caption)), caption_entities: entities };
+
+const image = v.object({ media: imageFile, ...size, ...caption, blur, once: v.optional(v.literal(false)) });
+const video = v.object({ media: media(/^video\//), ...size, duration_ms, ...caption, poster: v.optional(image) });
+
+const link = v.object({
+  url: v.pipe(text(limits.url), v.check(isWebUrl)),
+  title: name,
+  description: name,
+  media: v.optional(imageFile),
+  ...size,
+  blur,
+});
+
 const formattedText = v.pipe(
   v.object({
     text: v.pipe(text(limits.text), v.nonEmpty()),
-    entities: v.optional(
-      v.pipe(
-        v.array(entity),
-        v.maxLength(limits.entities),
-        v.filterItems((e) => entityTypes.test(e.type)),
-      ),
-    ),
+    entities,
     preview: v.optional(link),
   }),
   v.check((t) => areNested((t.entities ?? []).slice(0, limits.entities), t.text.length)),
@@ -85,8 +87,11 @@ export const content = v.pipe(
       image,
       video,
       voice: v.object({ media: media(/^(audio|video)\//), duration_ms, waveform: v.optional(binary(256)) }),
-      file: v.object({ media: media(/^\P{Cc}*$/u), name, caption }),
-      album: v.object({ items: v.pipe(v.array(albumItem), v.minLength(2), v.maxLength(limits.albumItems)), caption }),
+      file: v.object({ media: media(/^\P{Cc}*$/u), name, ...caption }),
+      album: v.object({
+        items: v.pipe(v.array(albumItem), v.minLength(2), v.maxLength(limits.albumItems)),
+        ...caption,
+      }),
       sticker,
       link,
       location: v.object({ latitude: degrees(90), longitude: degrees(180), name, accuracy_m: v.optional(count(1e8)) }),
@@ -94,6 +99,10 @@ export const content = v.pipe(
     }),
   ),
   v.check((c) => Object.keys(c).length <= 1),
+  v.check((c) => {
+    const { caption = '', caption_entities = [] } = c.image ?? c.video ?? c.album ?? c.file ?? {};
+    return areNested(caption_entities.slice(0, limits.entities), caption.length);
+  }),
 );
 
 /** refsOf returns the refs of the encrypted files in some content. */

@@ -17,6 +17,7 @@ test.each([
   linked('mailto:ann@example.com'),
   { image: { media: { ref, mime: 'image/jpeg' }, width: 4, height: 3, caption: 'sea' } },
   { file: { media: { ref, mime: 'text/html' }, name: 'a.html' } },
+  { file: { media: { ref }, caption: 'sea', caption_entities: [{ type: 'spoiler', length: 3 }] } },
   { sticker: { media: { ref: 'kith_sticker_wave' }, pack: 'builtin' } },
   { location: { latitude: -90, longitude: 180 } },
 ])('accepts %j', (content) => expect(parsed(content)).toEqual(content));
@@ -24,6 +25,7 @@ test.each([
 test.each([
   null,
   { text: { text: '' } },
+  { file: { media: { ref }, caption: 'sea', caption_entities: [{ type: 'bold', length: 4 }] } },
   { text: { text: { toString: 1 } } },
   { text: { text: 'x'.repeat(4097) } },
   { text: { text: 'a' }, location: {} },
