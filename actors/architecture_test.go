@@ -81,7 +81,7 @@ var imports = map[string]string{
 	"gateway/wire":           "actors/entity actors/pb",
 
 	// Only for tests: no package may import it.
-	"internal/service/botapi/parsemode": "",
+	"internal/service/botapi/parsemode": "internal/links",
 	"internal/service/easemob/payload":  "actors/entity actors/pb actors/conversation",
 
 	"internal/claims/claimstest":   "internal/claims",
@@ -116,7 +116,7 @@ var imports = map[string]string{
 	"internal/service/aiapi":       "actors/entity actors/pb internal/service/assistants gateway/httpapi internal/llm internal/legal/processors internal/llm/moderation",
 	"internal/service/apps":        "actors/entity actors/feature/ actors/pb actors/policy actors/invoke actors/tenancy gateway/httpapi gateway/ratelimit gateway/wire internal/config internal/export internal/service/premium internal/workgroup",
 	"internal/service/assistants":  "actors/entity actors/tenancy internal/outbound actors/pb actors/conversation actors/invoke internal/llm internal/legal/processors internal/llm/moderation internal/workgroup",
-	"internal/service/botapi":      "actors/entity actors/tenancy actors/pb actors/policy actors/conversation actors/invoke gateway/httpapi gateway/ratelimit internal/outbound actors/trust internal/service/files internal/service/botapi/parsemode storage/objects actors/user actors/feature/ internal/workgroup internal/media internal/links",
+	"internal/service/botapi":      "actors/entity actors/tenancy actors/pb actors/policy actors/conversation actors/invoke gateway/httpapi gateway/ratelimit internal/outbound actors/trust internal/service/files internal/service/botapi/parsemode storage/objects actors/user actors/feature/ internal/workgroup internal/media",
 	"internal/service/calendars":   "actors/entity actors/pb actors/conversation gateway/httpapi gateway/ratelimit",
 	"internal/service/calls":       "actors/entity actors/pb actors/cluster actors/invoke gateway/httpapi internal/turnrelay internal/livekit internal/outbound storage/keyfile internal/workgroup",
 	"internal/service/console":     "actors/entity actors/tenancy actors/pb actors/policy actors/user actors/conversation actors/cluster storage internal/backup internal/legal gateway/httpapi internal/monitor internal/service/webhooks internal/service/signin actors/trust gateway/wire",
