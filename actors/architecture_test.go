@@ -131,7 +131,7 @@ var imports = map[string]string{
 	"internal/service/metering":    "actors/entity actors/pb actors/policy actors/invoke actors/tenancy",
 	"internal/service/previews":    "actors/entity actors/pb actors/conversation actors/invoke gateway/httpapi gateway/ratelimit internal/outbound internal/service/files",
 	"internal/service/premium":     "actors/entity actors/mutant actors/pb actors/policy actors/invoke actors/tenancy gateway/httpapi gateway/ratelimit internal/outbound internal/payment internal/workgroup",
-	"internal/service/publicpages": "actors/entity actors/pb actors/conversation geo gateway/httpapi gateway/ratelimit internal/links internal/legal internal/legal/processors internal/service/files",
+	"internal/service/publicpages": "actors/entity actors/invoke actors/pb actors/conversation geo gateway/httpapi gateway/ratelimit internal/links internal/legal internal/legal/processors internal/service/files",
 	"internal/service/push":        "actors/entity actors/tenancy actors/pb actors/policy actors/user actors/invoke storage/keyfile gateway/ratelimit internal/outbound internal/legal/processors internal/legal internal/workgroup",
 	"internal/service/signin":      "actors/entity actors/tenancy actors/pb actors/policy actors/user actors/phonenumber actors/invoke gateway/auth gateway/ratelimit gateway/httpapi internal/outbound internal/workgroup internal/legal/processors actors/mutant",
 	"internal/service/sponsored":   "actors/entity actors/pb actors/invoke gateway/httpapi gateway/ratelimit internal/workgroup",

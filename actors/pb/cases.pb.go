@@ -32,6 +32,9 @@ type OpenCaseRequest struct {
 	IdentityCheck string `protobuf:"bytes,46,opt,name=identity_check,json=identityCheck,proto3" json:"identity_check,omitempty"`
 	UserId        string `protobuf:"bytes,4,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"` // For privacy staff: the user that a letter or an order concerns.
 	DueAt         int64  `protobuf:"varint,5,opt,name=due_at,json=dueAt,proto3" json:"due_at,omitempty"`   // For LEGAL: the order's deadline, in Unix milliseconds.
+	// For the caller's own request: the refs of up to 5 screenshots or documents from Files.BeginAttachment. A
+	// requester can attach 20 files to a case (`too_many_case_attachments`). They are deleted with their entry.
+	Attachments   []string `protobuf:"bytes,6,rep,name=attachments,proto3" json:"attachments,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -122,6 +125,13 @@ func (x *OpenCaseRequest) GetDueAt() int64 {
 	return 0
 }
 
+func (x *OpenCaseRequest) GetAttachments() []string {
+	if x != nil {
+		return x.Attachments
+	}
+	return nil
+}
+
 type OpenCaseResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	CaseId        uint64                 `protobuf:"varint,1,opt,name=case_id,json=caseId,proto3" json:"case_id,omitempty"`
@@ -175,11 +185,13 @@ func (x *OpenCaseResponse) GetDueAt() int64 {
 }
 
 type ReplyToCaseRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	CaseId        uint64                 `protobuf:"varint,1,opt,name=case_id,json=caseId,proto3" json:"case_id,omitempty"`
-	RequestId     string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	Text          string                 `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"`  // Up to 4,096 characters.
-	Note          bool                   `protobuf:"varint,4,opt,name=note,proto3" json:"note,omitempty"` // For reviewers: hides the text from the requester. Implied in a case without a requester.
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	CaseId    uint64                 `protobuf:"varint,1,opt,name=case_id,json=caseId,proto3" json:"case_id,omitempty"`
+	RequestId string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	Text      string                 `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"`  // Up to 4,096 characters.
+	Note      bool                   `protobuf:"varint,4,opt,name=note,proto3" json:"note,omitempty"` // For reviewers: hides the text from the requester. Implied in a case without a requester.
+	// For the requester: as in OpenCaseRequest.
+	Attachments   []string `protobuf:"bytes,5,rep,name=attachments,proto3" json:"attachments,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -240,6 +252,13 @@ func (x *ReplyToCaseRequest) GetNote() bool {
 		return x.Note
 	}
 	return false
+}
+
+func (x *ReplyToCaseRequest) GetAttachments() []string {
+	if x != nil {
+		return x.Attachments
+	}
+	return nil
 }
 
 type ReplyToCaseResponse struct {
@@ -2290,7 +2309,7 @@ var File_actors_feature_cases_cases_proto protoreflect.FileDescriptor
 
 const file_actors_feature_cases_cases_proto_rawDesc = "" +
 	"\n" +
-	" actors/feature/cases/cases.proto\x12\akith.v1\x1a\"actors/feature/rights/rights.proto\x1a actors/feature/staff/staff.proto\x1a\x17actors/pb/options.proto\x1a\x18actors/trust/trust.proto\"\xa8\x02\n" +
+	" actors/feature/cases/cases.proto\x12\akith.v1\x1a\"actors/feature/rights/rights.proto\x1a actors/feature/staff/staff.proto\x1a\x17actors/pb/options.proto\x1a\x18actors/trust/trust.proto\"\xd0\x02\n" +
 	"\x0fOpenCaseRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\"\n" +
@@ -2300,16 +2319,18 @@ const file_actors_feature_cases_cases_proto_rawDesc = "" +
 	"\x05right\x18- \x01(\x0e2\x1d.kith.v1.PrivacyRequest.RightR\x05right\x12+\n" +
 	"\x0eidentity_check\x18. \x01(\tB\x04\xb8\xb5\x18\x05R\ridentityCheck\x12\x17\n" +
 	"\auser_id\x18\x04 \x01(\tR\x06userId\x12\x15\n" +
-	"\x06due_at\x18\x05 \x01(\x03R\x05dueAt\"B\n" +
+	"\x06due_at\x18\x05 \x01(\x03R\x05dueAt\x12&\n" +
+	"\vattachments\x18\x06 \x03(\tB\x04\xb8\xb5\x18\x04R\vattachments\"B\n" +
 	"\x10OpenCaseResponse\x12\x17\n" +
 	"\acase_id\x18\x01 \x01(\x04R\x06caseId\x12\x15\n" +
-	"\x06due_at\x18\x02 \x01(\x03R\x05dueAt\"z\n" +
+	"\x06due_at\x18\x02 \x01(\x03R\x05dueAt\"\xa2\x01\n" +
 	"\x12ReplyToCaseRequest\x12\x17\n" +
 	"\acase_id\x18\x01 \x01(\x04R\x06caseId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x18\n" +
 	"\x04text\x18\x03 \x01(\tB\x04\xb8\xb5\x18\x05R\x04text\x12\x12\n" +
-	"\x04note\x18\x04 \x01(\bR\x04note\"\x15\n" +
+	"\x04note\x18\x04 \x01(\bR\x04note\x12&\n" +
+	"\vattachments\x18\x05 \x03(\tB\x04\xb8\xb5\x18\x04R\vattachments\"\x15\n" +
 	"\x13ReplyToCaseResponse\"Y\n" +
 	"\x0eGetCaseRequest\x12\x17\n" +
 	"\acase_id\x18\x01 \x01(\x04R\x06caseId\x12\x16\n" +

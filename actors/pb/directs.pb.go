@@ -29,8 +29,11 @@ type OpenDirectRequest struct {
 	// Optional. A conversation that both users belong to. The recipient's privacy rules may allow more for
 	// users who share one.
 	ConversationId uint64 `protobuf:"varint,3,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// Optional. The token of the user's invite link, which opens the conversation as if they had accepted it. See
+	// PersonalLinks. If the link does not work, the call fails with `personal_link_invalid`.
+	Link          string `protobuf:"bytes,4,opt,name=link,proto3" json:"link,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *OpenDirectRequest) Reset() {
@@ -82,6 +85,13 @@ func (x *OpenDirectRequest) GetConversationId() uint64 {
 		return x.ConversationId
 	}
 	return 0
+}
+
+func (x *OpenDirectRequest) GetLink() string {
+	if x != nil {
+		return x.Link
+	}
+	return ""
 }
 
 type OpenDirectResponse struct {
@@ -412,6 +422,7 @@ type CheckDirectAccessRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	UserId         string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	ConversationId uint64                 `protobuf:"varint,2,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // As in OpenDirectRequest.
+	Link           string                 `protobuf:"bytes,3,opt,name=link,proto3" json:"link,omitempty"`                                            // As in OpenDirectRequest.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -460,6 +471,13 @@ func (x *CheckDirectAccessRequest) GetConversationId() uint64 {
 	return 0
 }
 
+func (x *CheckDirectAccessRequest) GetLink() string {
+	if x != nil {
+		return x.Link
+	}
+	return ""
+}
+
 type CheckDirectAccessResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Side  Side                   `protobuf:"varint,1,opt,name=side,proto3,enum=kith.v1.Side" json:"side,omitempty"`
@@ -468,6 +486,7 @@ type CheckDirectAccessResponse struct {
 	Seq           uint64 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`                        // The latest seq of the user's log. The response reflects all blocks up to it.
 	ByGroup       bool   `protobuf:"varint,4,opt,name=by_group,json=byGroup,proto3" json:"by_group,omitempty"` // Whether a message request would be required without the shared group.
 	TooMany       bool   `protobuf:"varint,5,opt,name=too_many,json=tooMany,proto3" json:"too_many,omitempty"` // Whether a message request is required and the caller's daily quota is exhausted.
+	ByLink        bool   `protobuf:"varint,6,opt,name=by_link,json=byLink,proto3" json:"by_link,omitempty"`    // Whether the link opens the conversation, ignoring blocks and per-user exceptions.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -533,6 +552,13 @@ func (x *CheckDirectAccessResponse) GetByGroup() bool {
 func (x *CheckDirectAccessResponse) GetTooMany() bool {
 	if x != nil {
 		return x.TooMany
+	}
+	return false
+}
+
+func (x *CheckDirectAccessResponse) GetByLink() bool {
+	if x != nil {
+		return x.ByLink
 	}
 	return false
 }
@@ -1126,12 +1152,13 @@ var File_actors_feature_directs_directs_proto protoreflect.FileDescriptor
 
 const file_actors_feature_directs_directs_proto_rawDesc = "" +
 	"\n" +
-	"$actors/feature/directs/directs.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a\x17actors/pb/options.proto\"t\n" +
+	"$actors/feature/directs/directs.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a\x17actors/pb/options.proto\"\x8e\x01\n" +
 	"\x11OpenDirectRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12'\n" +
-	"\x0fconversation_id\x18\x03 \x01(\x04R\x0econversationId\"U\n" +
+	"\x0fconversation_id\x18\x03 \x01(\x04R\x0econversationId\x12\x18\n" +
+	"\x04link\x18\x04 \x01(\tB\x04\xb8\xb5\x18\x04R\x04link\"U\n" +
 	"\x12OpenDirectResponse\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x16\n" +
 	"\x06opened\x18\x02 \x01(\bR\x06opened\"]\n" +
@@ -1150,16 +1177,18 @@ const file_actors_feature_directs_directs_proto_rawDesc = "" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12'\n" +
 	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\"'\n" +
 	"\x13ClearDirectResponse\x12\x10\n" +
-	"\x03seq\x18\x01 \x01(\x04R\x03seq\"\\\n" +
+	"\x03seq\x18\x01 \x01(\x04R\x03seq\"p\n" +
 	"\x18CheckDirectAccessRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12'\n" +
-	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\"\x9a\x01\n" +
+	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\x12\x12\n" +
+	"\x04link\x18\x03 \x01(\tR\x04link\"\xb3\x01\n" +
 	"\x19CheckDirectAccessResponse\x12!\n" +
 	"\x04side\x18\x01 \x01(\x0e2\r.kith.v1.SideR\x04side\x12\x12\n" +
 	"\x04asks\x18\x02 \x01(\bR\x04asks\x12\x10\n" +
 	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x19\n" +
 	"\bby_group\x18\x04 \x01(\bR\abyGroup\x12\x19\n" +
-	"\btoo_many\x18\x05 \x01(\bR\atooMany\"\x13\n" +
+	"\btoo_many\x18\x05 \x01(\bR\atooMany\x12\x17\n" +
+	"\aby_link\x18\x06 \x01(\bR\x06byLink\"\x13\n" +
 	"\x11MayRequestRequest\"&\n" +
 	"\x12MayRequestResponse\x12\x10\n" +
 	"\x03yes\x18\x01 \x01(\bR\x03yes\"\x15\n" +

@@ -11,6 +11,16 @@ func (m *BeginFileRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 func (m *BeginFileRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
 func (m *BeginFileRequest) CloneVT() *BeginFileRequest { return ProtoClone(m).(*BeginFileRequest) }
 
+func (m *BeginAttachmentRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *BeginAttachmentRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *BeginAttachmentRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *BeginAttachmentRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *BeginAttachmentRequest) CloneVT() *BeginAttachmentRequest {
+	return ProtoClone(m).(*BeginAttachmentRequest)
+}
+
 func (m *BeginFileResponse) SizeVT() int                { return ProtoSize(m) }
 func (m *BeginFileResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
 func (m *BeginFileResponse) MarshalToSizedBufferVT(b []byte) (int, error) {

@@ -23,6 +23,16 @@ func (m *CreateGroupResponse) CloneVT() *CreateGroupResponse {
 	return ProtoClone(m).(*CreateGroupResponse)
 }
 
+func (m *PreviewInviteLinkRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *PreviewInviteLinkRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *PreviewInviteLinkRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *PreviewInviteLinkRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *PreviewInviteLinkRequest) CloneVT() *PreviewInviteLinkRequest {
+	return ProtoClone(m).(*PreviewInviteLinkRequest)
+}
+
 func (m *GetGroupRequest) SizeVT() int                { return ProtoSize(m) }
 func (m *GetGroupRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
 func (m *GetGroupRequest) MarshalToSizedBufferVT(b []byte) (int, error) {

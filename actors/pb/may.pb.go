@@ -54,6 +54,7 @@ const (
 	// Connect to the user peer-to-peer, which reveals their IP address. Unless both users allow it, a call uses
 	// the server's relay.
 	PrivacyAction_CALL_DIRECTLY PrivacyAction = 16
+	PrivacyAction_FIND_BY_NAME  PrivacyAction = 17 // Find the user in the member directory, if the tenant has one.
 )
 
 // Enum value maps for PrivacyAction.
@@ -76,6 +77,7 @@ var (
 		14: "SHOW_TO_ASSISTANT",
 		15: "CALL",
 		16: "CALL_DIRECTLY",
+		17: "FIND_BY_NAME",
 	}
 	PrivacyAction_value = map[string]int32{
 		"PRIVACY_ACTION_UNSPECIFIED": 0,
@@ -95,6 +97,7 @@ var (
 		"SHOW_TO_ASSISTANT":          14,
 		"CALL":                       15,
 		"CALL_DIRECTLY":              16,
+		"FIND_BY_NAME":               17,
 	}
 )
 
@@ -658,7 +661,7 @@ const file_actors_user_may_proto_rawDesc = "" +
 	"MutualWave\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at:e\x9a\xb5\x18a\b\xcd\x02\x1a4to let two people chat after they wave at each other*\n" +
-	"encounters0\x01@\x01J\x01\x03X\x01b\rencounter_ttlr\x02at*\xac\x02\n" +
+	"encounters0\x01@\x01J\x01\x03X\x01b\rencounter_ttlr\x02at*\xbe\x02\n" +
 	"\rPrivacyAction\x12\x1e\n" +
 	"\x1aPRIVACY_ACTION_UNSPECIFIED\x10\x00\x12\x0f\n" +
 	"\vSEE_PROFILE\x10\x01\x12\x10\n" +
@@ -683,7 +686,8 @@ const file_actors_user_may_proto_rawDesc = "" +
 	"\bSEE_LIVE\x10\r\x12\x15\n" +
 	"\x11SHOW_TO_ASSISTANT\x10\x0e\x12\b\n" +
 	"\x04CALL\x10\x0f\x12\x11\n" +
-	"\rCALL_DIRECTLY\x10\x10*j\n" +
+	"\rCALL_DIRECTLY\x10\x10\x12\x10\n" +
+	"\fFIND_BY_NAME\x10\x11*j\n" +
 	"\bAudience\x12\x18\n" +
 	"\x14AUDIENCE_UNSPECIFIED\x10\x00\x12\r\n" +
 	"\tEVERYBODY\x10\x01\x12\x0e\n" +

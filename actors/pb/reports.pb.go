@@ -40,8 +40,11 @@ type SendReportRequest struct {
 	ItemId         uint64                 `protobuf:"varint,8,opt,name=item_id,json=itemId,proto3" json:"item_id,omitempty"`
 	IncludeEarlier bool                   `protobuf:"varint,9,opt,name=include_earlier,json=includeEarlier,proto3" json:"include_earlier,omitempty"` // Also copies up to five earlier messages or comments that the caller can read.
 	// Up to five earlier messages, oldest first, followed by the reported message.
-	Decrypted     []*DecryptedMessage `protobuf:"bytes,10,rep,name=decrypted,proto3" json:"decrypted,omitempty"`
-	RoomMessage   *Content            `protobuf:"bytes,11,opt,name=room_message,json=roomMessage,proto3" json:"room_message,omitempty"`
+	Decrypted   []*DecryptedMessage `protobuf:"bytes,10,rep,name=decrypted,proto3" json:"decrypted,omitempty"`
+	RoomMessage *Content            `protobuf:"bytes,11,opt,name=room_message,json=roomMessage,proto3" json:"room_message,omitempty"`
+	// Screenshots or documents, as in OpenCaseRequest. Only staff see them, so a report with attachments always reaches
+	// staff.
+	Attachments   []string `protobuf:"bytes,12,rep,name=attachments,proto3" json:"attachments,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -149,6 +152,13 @@ func (x *SendReportRequest) GetDecrypted() []*DecryptedMessage {
 func (x *SendReportRequest) GetRoomMessage() *Content {
 	if x != nil {
 		return x.RoomMessage
+	}
+	return nil
+}
+
+func (x *SendReportRequest) GetAttachments() []string {
+	if x != nil {
+		return x.Attachments
 	}
 	return nil
 }
@@ -750,7 +760,7 @@ var File_actors_feature_reports_reports_proto protoreflect.FileDescriptor
 
 const file_actors_feature_reports_reports_proto_rawDesc = "" +
 	"\n" +
-	"$actors/feature/reports/reports.proto\x12\akith.v1\x1a actors/feature/cases/cases.proto\x1a&actors/feature/messages/messages.proto\x1a\x17actors/pb/options.proto\x1a\x18actors/trust/trust.proto\"\xa4\x03\n" +
+	"$actors/feature/reports/reports.proto\x12\akith.v1\x1a actors/feature/cases/cases.proto\x1a&actors/feature/messages/messages.proto\x1a\x17actors/pb/options.proto\x1a\x18actors/trust/trust.proto\"\xcc\x03\n" +
 	"\x11SendReportRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
@@ -764,7 +774,8 @@ const file_actors_feature_reports_reports_proto_rawDesc = "" +
 	"\x0finclude_earlier\x18\t \x01(\bR\x0eincludeEarlier\x12=\n" +
 	"\tdecrypted\x18\n" +
 	" \x03(\v2\x19.kith.v1.DecryptedMessageB\x04\xb8\xb5\x18\x05R\tdecrypted\x129\n" +
-	"\froom_message\x18\v \x01(\v2\x10.kith.v1.ContentB\x04\xb8\xb5\x18\x05R\vroomMessage\"\x14\n" +
+	"\froom_message\x18\v \x01(\v2\x10.kith.v1.ContentB\x04\xb8\xb5\x18\x05R\vroomMessage\x12&\n" +
+	"\vattachments\x18\f \x03(\tB\x04\xb8\xb5\x18\x04R\vattachments\"\x14\n" +
 	"\x12SendReportResponse\"|\n" +
 	"\x10DecryptedMessage\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x10\n" +

@@ -1139,14 +1139,17 @@ type CaseEntry struct {
 	Type  CaseEntry_Type         `protobuf:"varint,2,opt,name=type,proto3,enum=kith.v1.CaseEntry_Type" json:"type,omitempty"`
 	At    int64                  `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds.
 	// The user ID of the author, or "key NAME" for a server key. Reporters and requesters do not receive it.
-	Author        string        `protobuf:"bytes,4,opt,name=author,proto3" json:"author,omitempty"`
-	Party         string        `protobuf:"bytes,5,opt,name=party,proto3" json:"party,omitempty"`                           // The reporter or requester who can read the entry, if any.
-	StaffOnly     bool          `protobuf:"varint,6,opt,name=staff_only,json=staffOnly,proto3" json:"staff_only,omitempty"` // Whether the entry's text is hidden from a tribe's moderators.
-	Text          string        `protobuf:"bytes,7,opt,name=text,proto3" json:"text,omitempty"`
-	Reason        Case_Reason   `protobuf:"varint,8,opt,name=reason,proto3,enum=kith.v1.Case_Reason" json:"reason,omitempty"`
-	Sanction      *Sanction     `protobuf:"bytes,35,opt,name=sanction,proto3" json:"sanction,omitempty"` // In the first entry of an appeal, the appealed sanction.
-	Evidence      *Evidence     `protobuf:"bytes,9,opt,name=evidence,proto3" json:"evidence,omitempty"`
-	Decision      *CaseDecision `protobuf:"bytes,10,opt,name=decision,proto3" json:"decision,omitempty"`
+	Author    string        `protobuf:"bytes,4,opt,name=author,proto3" json:"author,omitempty"`
+	Party     string        `protobuf:"bytes,5,opt,name=party,proto3" json:"party,omitempty"`                           // The reporter or requester who can read the entry, if any.
+	StaffOnly bool          `protobuf:"varint,6,opt,name=staff_only,json=staffOnly,proto3" json:"staff_only,omitempty"` // Whether the entry's text is hidden from a tribe's moderators.
+	Text      string        `protobuf:"bytes,7,opt,name=text,proto3" json:"text,omitempty"`
+	Reason    Case_Reason   `protobuf:"varint,8,opt,name=reason,proto3,enum=kith.v1.Case_Reason" json:"reason,omitempty"`
+	Sanction  *Sanction     `protobuf:"bytes,35,opt,name=sanction,proto3" json:"sanction,omitempty"` // In the first entry of an appeal, the appealed sanction.
+	Evidence  *Evidence     `protobuf:"bytes,9,opt,name=evidence,proto3" json:"evidence,omitempty"`
+	Decision  *CaseDecision `protobuf:"bytes,10,opt,name=decision,proto3" json:"decision,omitempty"`
+	// The images and documents that the party attached. To download them, pass `case_id`. A tribe's moderators do not
+	// receive them.
+	Attachments   []*Content `protobuf:"bytes,11,rep,name=attachments,proto3" json:"attachments,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1254,6 +1257,13 @@ func (x *CaseEntry) GetEvidence() *Evidence {
 func (x *CaseEntry) GetDecision() *CaseDecision {
 	if x != nil {
 		return x.Decision
+	}
+	return nil
+}
+
+func (x *CaseEntry) GetAttachments() []*Content {
+	if x != nil {
+		return x.Attachments
 	}
 	return nil
 }
@@ -1812,7 +1822,7 @@ const file_actors_trust_trust_proto_rawDesc = "" +
 	"\x06ACTIVE\x10\x01\x12\t\n" +
 	"\x05ENDED\x10\x02\x12\n" +
 	"\n" +
-	"\x06LIFTED\x10\x03:p\x9a\xb5\x18l\b\xa0\a\x1a+to enforce and explain moderation decisions*\x11account/sanctions0\x01@\x01J\x01\x06R\x02idX\x01b\x10security_log_ttlr\bended_at\"\xcd\x05\n" +
+	"\x06LIFTED\x10\x03:p\x9a\xb5\x18l\b\xa0\a\x1a+to enforce and explain moderation decisions*\x11account/sanctions0\x01@\x01J\x01\x06R\x02idX\x01b\x10security_log_ttlr\bended_at\"\x81\x06\n" +
 	"\tCaseEntry\x12\x16\n" +
 	"\x03seq\x18\x01 \x01(\x04B\x04\xb0\xb5\x18\x01R\x03seq\x12+\n" +
 	"\x04type\x18\x02 \x01(\x0e2\x17.kith.v1.CaseEntry.TypeR\x04type\x12\x0e\n" +
@@ -1826,7 +1836,8 @@ const file_actors_trust_trust_proto_rawDesc = "" +
 	"\bsanction\x18# \x01(\v2\x11.kith.v1.SanctionB\x04\xb0\xb5\x18\x01R\bsanction\x123\n" +
 	"\bevidence\x18\t \x01(\v2\x11.kith.v1.EvidenceB\x04\xb0\xb5\x18\x01R\bevidence\x127\n" +
 	"\bdecision\x18\n" +
-	" \x01(\v2\x15.kith.v1.CaseDecisionB\x04\xb0\xb5\x18\x01R\bdecision\"\x9c\x01\n" +
+	" \x01(\v2\x15.kith.v1.CaseDecisionB\x04\xb0\xb5\x18\x01R\bdecision\x122\n" +
+	"\vattachments\x18\v \x03(\v2\x10.kith.v1.ContentR\vattachments\"\x9c\x01\n" +
 	"\x04Type\x12\x14\n" +
 	"\x10TYPE_UNSPECIFIED\x10\x00\x12\v\n" +
 	"\aMESSAGE\x10\x01\x12\t\n" +
@@ -1912,9 +1923,10 @@ const file_actors_trust_trust_proto_rawDesc = "" +
 	"\x05Level\x12\x15\n" +
 	"\x11LEVEL_UNSPECIFIED\x10\x00\x12\f\n" +
 	"\bDUE_SOON\x10\x01\x12\v\n" +
-	"\aOVERDUE\x10\x02:\r\x92\xb5\x18\t\b\x81\b\x10\x02\x18\x01 \x01B\xe8\x11\xaa\xb6\x18\xc1\x03\n" +
+	"\aOVERDUE\x10\x02:\r\x92\xb5\x18\t\b\x81\b\x10\x02\x18\x01 \x01B\x93\x12\xaa\xb6\x18\xc1\x03\n" +
 	"ato handle reports, appeals and requests; a case under staff review outlives the accounts involved\x1a\xf6\x01чтобы рассматривать жалобы, апелляции и запросы; обращение, которое рассматривают сотрудники, сохраняется и после удаления аккаунтов\"c处理举报、申诉和请求；工作人员审核中的工单在相关账号注销后仍会保留\xaa\xb6\x18$\n" +
-	"\x06appeal\x1a\x12апелляция\"\x06申诉\xaa\xb6\x18$\n" +
+	"\x06appeal\x1a\x12апелляция\"\x06申诉\xaa\xb6\x18'\n" +
+	"\vattachments\x1a\x10вложения\"\x06附件\xaa\xb6\x18$\n" +
 	"\aauditor\x1a\x0eаудитор\"\t审计员\xaa\xb6\x18#\n" +
 	"\x05cases\x1a\x12обращения\"\x06工单\xaa\xb6\x18D\n" +
 	"\vcorrect age\x1a'исправление возраста\"\f更正年龄\xaa\xb6\x18)\n" +
@@ -2018,22 +2030,23 @@ var file_actors_trust_trust_proto_depIdxs = []int32{
 	11, // 18: kith.v1.CaseEntry.sanction:type_name -> kith.v1.Sanction
 	13, // 19: kith.v1.CaseEntry.evidence:type_name -> kith.v1.Evidence
 	14, // 20: kith.v1.CaseEntry.decision:type_name -> kith.v1.CaseDecision
-	21, // 21: kith.v1.Evidence.content:type_name -> kith.v1.Content
-	7,  // 22: kith.v1.CaseDecision.outcome:type_name -> kith.v1.CaseDecision.Outcome
-	22, // 23: kith.v1.CaseDecision.incident:type_name -> kith.v1.IncidentNotice
-	23, // 24: kith.v1.CaseDecision.correction:type_name -> kith.v1.ProfileCorrection
-	24, // 25: kith.v1.CaseDecision.scope:type_name -> kith.v1.HoldScope
-	4,  // 26: kith.v1.CaseDecision.sanction:type_name -> kith.v1.Sanction.Kind
-	2,  // 27: kith.v1.CaseDecision.rule:type_name -> kith.v1.Case.Reason
-	0,  // 28: kith.v1.CaseQueued.kind:type_name -> kith.v1.Case.Kind
-	18, // 29: kith.v1.CaseQueued.queue:type_name -> kith.v1.StaffMember.Role
-	18, // 30: kith.v1.CaseDeadlineAlert.queue:type_name -> kith.v1.StaffMember.Role
-	8,  // 31: kith.v1.CaseDeadlineAlert.level:type_name -> kith.v1.CaseDeadlineAlert.Level
-	32, // [32:32] is the sub-list for method output_type
-	32, // [32:32] is the sub-list for method input_type
-	32, // [32:32] is the sub-list for extension type_name
-	32, // [32:32] is the sub-list for extension extendee
-	0,  // [0:32] is the sub-list for field type_name
+	21, // 21: kith.v1.CaseEntry.attachments:type_name -> kith.v1.Content
+	21, // 22: kith.v1.Evidence.content:type_name -> kith.v1.Content
+	7,  // 23: kith.v1.CaseDecision.outcome:type_name -> kith.v1.CaseDecision.Outcome
+	22, // 24: kith.v1.CaseDecision.incident:type_name -> kith.v1.IncidentNotice
+	23, // 25: kith.v1.CaseDecision.correction:type_name -> kith.v1.ProfileCorrection
+	24, // 26: kith.v1.CaseDecision.scope:type_name -> kith.v1.HoldScope
+	4,  // 27: kith.v1.CaseDecision.sanction:type_name -> kith.v1.Sanction.Kind
+	2,  // 28: kith.v1.CaseDecision.rule:type_name -> kith.v1.Case.Reason
+	0,  // 29: kith.v1.CaseQueued.kind:type_name -> kith.v1.Case.Kind
+	18, // 30: kith.v1.CaseQueued.queue:type_name -> kith.v1.StaffMember.Role
+	18, // 31: kith.v1.CaseDeadlineAlert.queue:type_name -> kith.v1.StaffMember.Role
+	8,  // 32: kith.v1.CaseDeadlineAlert.level:type_name -> kith.v1.CaseDeadlineAlert.Level
+	33, // [33:33] is the sub-list for method output_type
+	33, // [33:33] is the sub-list for method input_type
+	33, // [33:33] is the sub-list for extension type_name
+	33, // [33:33] is the sub-list for extension extendee
+	0,  // [0:33] is the sub-list for field type_name
 }
 
 func init() { file_actors_trust_trust_proto_init() }

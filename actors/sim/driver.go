@@ -245,6 +245,7 @@ func (d *driver) fill(m protoreflect.Message, depth int) {
 			continue
 		}
 		switch {
+		case fd.Name() == "attachments" && !d.oneIn(8): // Random refs would make most reports and requests fail.
 		case fd.IsList():
 			list := m.NewField(fd).List()
 			for range d.w.rng.IntN(3) {

@@ -89,6 +89,8 @@ func (p *fileModel) recordCall(call *entity.Call, reply proto.Message) {
 	switch req := call.Req.(type) {
 	case *pb.BeginFileRequest:
 		p.uploads = append(p.uploads, &upload{by: call.Caller, ref: reply.(*pb.BeginFileResponse).Ref, viewOnce: req.Name == "once"})
+	case *pb.BeginAttachmentRequest:
+		p.uploads = append(p.uploads, &upload{by: call.Caller, ref: reply.(*pb.BeginFileResponse).Ref})
 	case *pb.FinishFileRequest:
 		complete = req.Ref
 	case *pb.DeleteFileRequest:

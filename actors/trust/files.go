@@ -6,8 +6,8 @@ import (
 	"kith/actors/pb"
 )
 
-// Files lists the files in a case's evidence. The case has its own reference to each file's blob, so the blob
-// remains when the owner's file is deleted. files/evidence.go explains how the case obtains it.
+// Files lists the files in a case's evidence and attachments. The case has its own reference to each file's blob, so
+// the blob remains when the owner's file is deleted. files/evidence.go explains how the case obtains it.
 var Files = entity.TableBy[pb.EvidenceFileKey]()
 
 // RequestFile asks a file's owner to share its blob with a case.
@@ -51,9 +51,11 @@ func releaseFiles(tx *entity.Tx, entry *pb.CaseEntry) {
 
 // fileKeys returns the keys of an entry's files. It skips refs without an owner, such as built-in stickers.
 func fileKeys(v entity.Viewer, entry *pb.CaseEntry) (keys []pb.EvidenceFileKey) {
-	for _, ref := range conversation.Files(entry.Evidence.GetContent()) {
-		if owner, _ := conversation.ParseFileRef(v, ref); owner != 0 {
-			keys = append(keys, pb.EvidenceFileKey{Ref: ref})
+	for _, content := range Contents(entry) {
+		for _, ref := range conversation.Files(content) {
+			if owner, _ := conversation.ParseFileRef(v, ref); owner != 0 {
+				keys = append(keys, pb.EvidenceFileKey{Ref: ref})
+			}
 		}
 	}
 	return keys

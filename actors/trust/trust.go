@@ -80,7 +80,7 @@ func Save(tx *entity.Tx, c *pb.Case) {
 }
 
 // AddEntry appends a copy of entry to the case, with the next seq and the current time. The case retains
-// the files in its evidence.
+// the files in its evidence and attachments.
 func AddEntry(tx *entity.Tx, c *pb.Case, entry *pb.CaseEntry) {
 	c.LastSeq++
 	entry = entry.CloneVT()
@@ -90,7 +90,7 @@ func AddEntry(tx *entity.Tx, c *pb.Case, entry *pb.CaseEntry) {
 	retainFiles(tx, c, entry)
 }
 
-// DeleteEntry deletes an entry, and releases the files in its evidence.
+// DeleteEntry deletes an entry, and releases its files.
 func DeleteEntry(tx *entity.Tx, entry *pb.CaseEntry) {
 	Entries.Delete(tx, pb.CaseEntryKey{Seq: entry.Seq})
 	releaseFiles(tx, entry)

@@ -62,6 +62,28 @@ func QueryStatus(v entity.Viewer, userID string) (*pb.PersonStatusResponse, erro
 	return entity.Ask[*pb.PersonStatusResponse](v, &pb.PersonStatusRequest{UserId: userID})
 }
 
+// HiddenAsMinor reports whether a user with the given status must be hidden from the searches of the caller, whose
+// own age is callerIsMinor. Adults find only the minors whom they may message.
+func HiddenAsMinor(status *pb.PersonStatusResponse, callerIsMinor bool) bool {
+	return status.Minor && !status.Knows && !callerIsMinor
+}
+
+// HiddenMinors returns the set of the given users to whom HiddenAsMinor applies. It fails closed: a user whose status
+// is unavailable is hidden.
+func HiddenMinors(v entity.Viewer, userIDs []string) map[string]bool {
+	each := []*pb.PersonStatusRequest{{UserId: v.Caller().User}}
+	for _, id := range userIDs {
+		each = append(each, &pb.PersonStatusRequest{UserId: id})
+	}
+	answers, hidden := entity.AskAll[*pb.PersonStatusResponse](v, each), map[string]bool{}
+	for i, one := range answers[1:] {
+		if one.Err != nil || HiddenAsMinor(one.Reply, answers[0].Reply.GetMinor()) {
+			hidden[userIDs[i]] = true
+		}
+	}
+	return hidden
+}
+
 // WithoutBlockers returns the given members who have not blocked the caller. It also omits members whose
 // query fails.
 func WithoutBlockers(v entity.Viewer, members []*pb.Member) (rest []*pb.Member) {

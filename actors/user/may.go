@@ -36,6 +36,11 @@ var GenderAndInterests = policy.NewBool("gender_and_interests", true, policy.Set
 var foundByNumber = policy.NewBool("found_by_number", false, policy.Setting[bool]{
 	About: "lets anyone find a user by phone number, unless the user restricts it. If false, only the user's contacts can, which prevents enumeration. Turning it on affects only new accounts."})
 
+// MemberDirectory reports whether users can find each other by name.
+var MemberDirectory = policy.NewBool("member_directory", false, policy.Setting[bool]{
+	About: "lets every user list and search all other users by name, unless they opt out or are minors. It also applies to existing " +
+		"accounts. Use it for a team, a club or a family, and remember that anyone who can sign up can read the directory."})
+
 // Requester is a user who wants to see this user's data or to contact them.
 type Requester struct {
 	entity.Caller
@@ -45,6 +50,8 @@ type Requester struct {
 	// Saved reports whether the requester's phone number is in the user's address book. It applies only to
 	// FIND_BY_NUMBER.
 	Saved bool
+	// HasLink reports whether the requester has the user's current invite link. It applies only to SEND_MESSAGE.
+	HasLink bool
 	// IgnoreAutoAccepted disregards a friendship that the user's rules accepted automatically.
 	IgnoreAutoAccepted bool
 }
@@ -82,7 +89,7 @@ func May(v entity.Viewer, other Requester, act pb.PrivacyAction) Decision {
 	if usesAvatarRule(act, rule) {
 		return May(v, other, pb.PrivacyAction_SEE_PROFILE)
 	}
-	allowed := inAudience(v, other, audience)
+	allowed := inAudience(v, other, audience) || allowedByLink(v, other, act)
 	if !allowed && allowedByWave(v, other.Caller, act) {
 		return Decision{true, pb.Reason_WAVED, audience, 0}
 	}
@@ -120,6 +127,12 @@ func allowedByWave(v entity.Viewer, other entity.Caller, act pb.PrivacyAction) b
 	}
 	w, ok := Waves.Get(v, pb.MutualWaveKey{User: other.Number})
 	return ok && w.UserId == other.User && !IsMinor(v) && May(v, Requester{Caller: other}, pb.PrivacyAction_SEE_NEARBY).Allowed
+}
+
+// allowedByLink reports whether the user's invite link allows other to perform act. A link can be passed on to
+// anyone, so it never widens a minor's audience.
+func allowedByLink(v entity.Viewer, other Requester, act pb.PrivacyAction) bool {
+	return other.HasLink && act == pb.PrivacyAction_SEND_MESSAGE && AudienceOf(v, act) != pb.Audience_NOBODY && !IsMinor(v)
 }
 
 // MayKnowWhere reports whether other may see the user in Nearby or in an encounter.
@@ -203,7 +216,8 @@ func KeepAudiences(tx *entity.Tx, change func()) {
 // default only if it was also in effect when the account was created.
 func defaultAudience(v entity.Viewer, act pb.PrivacyAction) pb.Audience {
 	switch act {
-	case pb.PrivacyAction_SEE_PROFILE, pb.PrivacyAction_CREDIT, pb.PrivacyAction_SEE_NEARBY, pb.PrivacyAction_SHOW_TO_ASSISTANT:
+	case pb.PrivacyAction_SEE_PROFILE, pb.PrivacyAction_CREDIT, pb.PrivacyAction_SEE_NEARBY, pb.PrivacyAction_SHOW_TO_ASSISTANT,
+		pb.PrivacyAction_FIND_BY_NAME:
 		return pb.Audience_EVERYBODY
 	case pb.PrivacyAction_SEND_MESSAGE:
 		if account, exists := Accounts.Get(v); !messageRequests.Of(v) && (!exists || account.MessagesOpenByDefault) {
@@ -291,5 +305,5 @@ func DecideContact(v entity.Viewer, other Requester, act pb.PrivacyAction) Conta
 // MayIgnoringOverrides reports whether other could perform act if there were no block or exception.
 // Responses to a blocked user must match this result, so that the block stays undetectable.
 func MayIgnoringOverrides(v entity.Viewer, other Requester, act pb.PrivacyAction) bool {
-	return inAudience(v, other, AudienceOf(v, act))
+	return inAudience(v, other, AudienceOf(v, act)) || allowedByLink(v, other, act)
 }

@@ -49,6 +49,7 @@ type InitCmd struct {
 	Domain     string `placeholder:"NAME" help:"Domain name that users open, such as chat.example.com."`
 	TLS        string `name:"tls" placeholder:"auto|proxy" help:"Use auto to get a certificate from Let's Encrypt and accept its terms, or proxy if a reverse proxy on this machine handles TLS."`
 	Profile    string `placeholder:"NAME" help:"Policy profile, such as standard."`
+	Directory  string `name:"member-directory" placeholder:"yes|no" help:"Whether users can find each other by name, as in a team, a club or a family."`
 	MailServer string `placeholder:"HOST:PORT" help:"SMTP server for sign-up codes, or none."`
 	MailFrom   string `placeholder:"ADDRESS" help:"Sender of the emails."`
 	MailUser   string `placeholder:"NAME" help:"SMTP user, or none. The password is read from standard input."`
@@ -118,7 +119,6 @@ func (c *InitCmd) checkPaths() error {
 }
 
 func (c *InitCmd) ask(p *prompter) error {
-	const none, submissionPort = "none", "587"
 	oneOf := func(all ...string) func(string) bool { return func(s string) bool { return slices.Contains(all, s) } }
 	// The dev and bench profiles have no rate limits.
 	profiles := slices.DeleteFunc(slices.Clone(policy.ProfileNames()), oneOf(config.DevProfile, "bench"))
@@ -128,10 +128,19 @@ func (c *InitCmd) ask(p *prompter) error {
 		"(letsencrypt.org/repository), or proxy if a reverse proxy on this machine handles TLS.", "auto", oneOf("auto", "proxy")})
 	p.ask(&c.Profile, question{"profile", "Profile", "Choose a set of privacy rules and limits: " + strings.Join(profiles, ", ") + ".",
 		config.DefaultProfile, oneOf(profiles...)})
+	c.askMail(p)
+	p.askOptional(&c.Directory, question{"member-directory", "Member directory", "Choose yes for a team, a club or a family, so that users " +
+		"can find each other by name. Everyone who signs up can then list the other users, unless they opt out. With no, users " +
+		"find each other by username or invite link.", "no", oneOf("yes", "no")})
+	return p.err
+}
+
+func (c *InitCmd) askMail(p *prompter) {
+	const none, submissionPort = "none", "587"
 	p.ask(&c.MailServer, question{"mail-server", "Mail server", "Enter the SMTP server for sign-up codes, such as smtp.example.com:587. " +
 		"With none, users sign up with a username and a password, which they cannot reset.", none, smtpServer.MatchString})
 	if c.MailServer == none {
-		return p.err
+		return
 	}
 	if _, _, err := net.SplitHostPort(c.MailServer); err != nil {
 		c.MailServer += ":" + submissionPort
@@ -142,7 +151,6 @@ func (c *InitCmd) ask(p *prompter) error {
 	if c.MailUser != none {
 		c.MailPassword = p.askPassword("SMTP password")
 	}
-	return p.err
 }
 
 func (c *InitCmd) write() error {

@@ -81,3 +81,24 @@ func TestInit_KeepsExistingKey(t *testing.T) {
 		t.Error("the key was replaced")
 	}
 }
+
+func TestInit_MemberDirectoryIsOffUnlessChosen(t *testing.T) {
+	t.Parallel()
+	for name, tc := range map[string]struct {
+		flag    string
+		answers []string
+		want    bool
+	}{
+		"default":      {"", []string{"chat.example.com", "", "", "", ""}, false},
+		"end of input": {"", []string{"chat.example.com", "", "", ""}, false},
+		"answer":       {"", []string{"chat.example.com", "", "", "", "yes"}, true},
+		"flag":         {"yes", []string{"chat.example.com", "", "", ""}, true},
+	} {
+		c := newInitCmd(t.TempDir())
+		c.Directory = tc.flag
+		must(t, runInit(c, tc.answers...))
+		if got := strings.Contains(string(servertest.ReadFile(t, c.File)), "policy.member_directory = true"); got != tc.want {
+			t.Errorf("%s: member_directory = %v, want %v", name, got, tc.want)
+		}
+	}
+}

@@ -18,11 +18,28 @@ type prompter struct {
 	in  *bufio.Scanner
 	out io.Writer
 	err error
+
+	asked bool // whether any question has been shown
 }
 
 type question struct {
 	flag, label, help, defaultValue string
 	valid                           func(string) bool
+}
+
+// askOptional is like ask, but takes the default value if flags have answered all earlier questions, or if the input has
+// ended. Scripts therefore need not answer it.
+func (p *prompter) askOptional(value *string, q question) {
+	if p.err != nil {
+		return
+	}
+	if *value == "" && !p.asked {
+		*value = q.defaultValue
+	}
+	p.ask(value, q)
+	if *value == "" {
+		*value, p.err = q.defaultValue, nil
+	}
 }
 
 // ask validates *value if its flag is set. Otherwise it repeats the question until the answer is valid.
@@ -35,6 +52,7 @@ func (p *prompter) ask(value *string, q question) {
 	}
 	for prefix := ""; p.err == nil && *value == ""; prefix = "That is not valid. " {
 		fmt.Fprintf(p.out, "\n%s\n%s: ", strings.Join(config.WrapText(prefix+q.help, promptWidth), "\n"), paletteFor(p.out).paint(bold, q.label))
+		p.asked = true
 		if !p.in.Scan() {
 			p.err = usage("no answer; pass --" + q.flag)
 		} else if answer := cmp.Or(strings.TrimSpace(p.in.Text()), q.defaultValue); q.valid(answer) {

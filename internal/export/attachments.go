@@ -105,6 +105,26 @@ func (pg *pager) attachments(seq uint64, content *pb.Content) error {
 	return nil
 }
 
+// caseAttachments adds the files that the user attached to a case. The case keeps them after their uploads expire.
+func (pg *pager) caseAttachments(caseID uint64, entry *pb.CaseEntry) (err error) {
+	if pg.w.Fetch == nil {
+		return nil
+	}
+	for _, content := range entry.Attachments {
+		for _, ref := range conversations.Files(content) {
+			a, written := pg.w.attached[ref]
+			if !written {
+				a, err = pg.w.attach("files/yours/", &pb.FilePlace{Ref: ref, CaseId: caseID})
+			}
+			if err != nil {
+				return err
+			}
+			pg.show(a)
+		}
+	}
+	return nil
+}
+
 // received exports a received file. It omits view-once photos and files from channels and pages.
 func (w *writer) received(place *pb.FilePlace, once bool) (attachment, error) {
 	if w.isNarrowed() { // ownFiles has written nothing, so the file may be the user's own.

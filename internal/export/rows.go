@@ -42,6 +42,11 @@ func (w *writer) rows(b *pager, ref entity.Ref) error {
 			if err := b.row(r); err != nil {
 				return err
 			}
+			if entry, ok := r.Row.(*pb.CaseEntry); ok {
+				if err := b.caseAttachments(ref.ID, entry); err != nil {
+					return err
+				}
+			}
 		}
 	}
 	b.endSection()

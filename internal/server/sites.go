@@ -1,6 +1,7 @@
 package server
 
 import (
+	"errors"
 	"net/url"
 	"slices"
 	"strings"
@@ -12,8 +13,11 @@ import (
 )
 
 func (n *Node) mountPublicPages(h *httpapi.Server) error {
-	pages := &publicpages.Service{Sites: n.sitesAt, Tenant: n.Host.Tenant, Processors: n.processorRegister, Files: n.Files, Client: n.Config.Web}
-	return pages.Mount(h)
+	pages := &publicpages.Service{
+		Sites: n.sitesAt, Tenant: n.Host.Tenant, Processors: n.processorRegister, Files: n.Files, Client: n.Config.Web,
+		Host: n.Host, Registry: n.registry,
+	}
+	return errors.Join(pages.Mount(h), h.Handle(pages, "InvitePreviews"))
 }
 
 // sitesAt returns the active tenants whose public URL has the given host, with configured tenants first.

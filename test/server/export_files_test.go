@@ -132,6 +132,18 @@ func TestExport_IncludesOwnFiles(t *testing.T) {
 	}
 }
 
+func TestExport_IncludesCaseAttachments(t *testing.T) {
+	t.Parallel()
+	s := startServer(t, t.TempDir())
+	ref := s.Upload(t, "ann", "bill.txt", "the bill")
+	s.MustCall(t, "ann", "Cases.Open", fmt.Sprintf(`{"kind":"SUPPORT","text":"Charged twice","attachments":[%q]}`, ref), &struct{}{})
+	s.AwaitSettled()
+	s.MustCall(t, "ann", "Files.Delete", fmt.Sprintf(`{"ref":%q}`, ref), &struct{}{})
+	if got := namesIn(s.exportFiles(t, "ann"), "files/yours/"); got != "bill.txt" {
+		t.Errorf("the files are %q, want bill.txt", got)
+	}
+}
+
 func TestExport_IncludesAccessibleReceivedFiles(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, t.TempDir())

@@ -54,6 +54,8 @@ const (
 	maxMessages = 100
 	// maxEntries limits it for any other action that leaves the case open, so that one Step can delete it.
 	maxEntries = 150
+	// maxCaseAttachments limits the files that a requester can attach to one case, to 200 MiB.
+	maxCaseAttachments = 20
 	// maxLegalDeadline rejects a mistyped deadline.
 	maxLegalDeadline = 366 * day
 )
@@ -98,13 +100,36 @@ func openAsRequester(tx *entity.Tx, c *pb.Case, req *pb.OpenCaseRequest) error {
 	c.About = tx.Caller().User
 	trust.Open(tx, c)
 	trust.AddParty(tx, c, c.About)
-	trust.AddEntry(tx, c, &pb.CaseEntry{Type: pb.CaseEntry_MESSAGE, Author: c.About, Party: c.About, Text: req.Text})
+	return addMessage(tx, c, req.Text, req.Attachments)
+}
+
+// addMessage adds a message from the requester, who is the caller.
+func addMessage(tx *entity.Tx, c *pb.Case, text string, refs []string) error {
+	attachments, err := trust.Attachments(tx, refs)
+	if err != nil {
+		return err
+	}
+	if len(attachments) > 0 && countAttachments(tx)+len(attachments) > maxCaseAttachments {
+		return errTooManyCaseAttachments.With(maxCaseAttachments)
+	}
+	me := tx.Caller().User
+	trust.AddEntry(tx, c, &pb.CaseEntry{Type: pb.CaseEntry_MESSAGE, Author: me, Party: me, Text: text, Attachments: attachments})
 	return nil
+}
+
+func countAttachments(v entity.Viewer) (n int) {
+	for _, entry := range trust.Entries.Scan(v, nil) {
+		n += len(entry.Attachments)
+	}
+	return n
 }
 
 func openAsStaff(tx *entity.Tx, c *pb.Case, req *pb.OpenCaseRequest) error {
 	if err := trust.RequireRole(tx, c.Queue); err != nil {
 		return err
+	}
+	if len(req.Attachments) > 0 {
+		return errOnlyRequesterAttaches
 	}
 	if c.Kind != pb.Case_INCIDENT {
 		if _, err := user.RequireOther(tx, req.UserId); err != nil {
@@ -146,8 +171,12 @@ func reply(tx *entity.Tx, req *pb.ReplyToCaseRequest) (*pb.ReplyToCaseResponse, 
 	}
 	switch {
 	case reviewer == 0:
-		trust.AddEntry(tx, c, &pb.CaseEntry{Type: pb.CaseEntry_MESSAGE, Author: requester, Party: requester, Text: req.Text})
+		if err := addMessage(tx, c, req.Text, req.Attachments); err != nil {
+			return nil, err
+		}
 		setTurn(tx, c, pb.Case_OPEN)
+	case len(req.Attachments) > 0:
+		return nil, errOnlyRequesterAttaches
 	case req.Note || requester == "":
 		record(tx, c, reviewer, "case.note", &pb.CaseEntry{Type: pb.CaseEntry_NOTE, Text: req.Text})
 	case reviewer == trust.TribeModerator: // Anyone can found a tribe, so this would bypass blocks.

@@ -5,6 +5,10 @@ import "kith/actors/entity"
 var (
 	errDailyCaseLimit = entity.DefineError(entity.TooLarge, "daily_case_limit_reached",
 		"you have opened too many requests today; reply to an open one, or try again tomorrow")
+	errTooManyCaseAttachments = entity.DefineError(entity.TooLarge, "too_many_case_attachments",
+		"a case can have at most {max} attachments")
+	errOnlyRequesterAttaches = entity.DefineError(entity.Invalid, "case_attachments_not_allowed",
+		"only the requester can attach files to a case")
 	errCaseFull = entity.DefineError(entity.TooLarge, "case_full",
 		"this case has too many messages; open a new one to continue")
 	errCaseClosed = entity.DefineError(entity.Conflict, "case_closed",

@@ -59,7 +59,7 @@ func forParty(id string) entryFilter {
 		if e.Party != id {
 			return nil
 		}
-		shown := &pb.CaseEntry{Type: e.Type, At: e.At, Text: e.Text, Reason: e.Reason, Evidence: e.Evidence}
+		shown := &pb.CaseEntry{Type: e.Type, At: e.At, Text: e.Text, Reason: e.Reason, Evidence: e.Evidence, Attachments: e.Attachments}
 		if e.Decision != nil {
 			shown.Decision = &pb.CaseDecision{Outcome: e.Decision.Outcome}
 		}
@@ -68,13 +68,14 @@ func forParty(id string) entryFilter {
 }
 
 // forTribeModerator hides the reporters and the work of staff. Minors also get no text from parties, because
-// any stranger can send a report.
+// any stranger can send a report. Attachments are hidden, because a screenshot can identify a reporter.
 func forTribeModerator(minor bool) entryFilter {
 	return func(e *pb.CaseEntry) *pb.CaseEntry {
 		if e.StaffOnly && e.Type != pb.CaseEntry_REPORT {
 			return nil
 		}
 		e = e.CloneVT()
+		e.Attachments = nil
 		if e.StaffOnly || minor && e.Party != "" {
 			e.Text = ""
 		}

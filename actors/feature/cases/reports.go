@@ -42,7 +42,8 @@ func fileReport(tx *entity.Tx, req *pb.FileReportRequest) (*pb.FileReportRespons
 		c.Queue = pb.StaffMember_MODERATOR
 	}
 	if escalates || c.LastSeq < maxReportEntries {
-		if added := addEvidence(tx, c, req.Evidence); added || first || escalates || reporter == "" && !c.Automated {
+		added := addEvidence(tx, c, req.Evidence) || len(req.Report.Attachments) > 0
+		if added || first || escalates || reporter == "" && !c.Automated {
 			entry := req.Report.CloneVT()
 			entry.Type, entry.Party = pb.CaseEntry_REPORT, reporter
 			trust.AddEntry(tx, c, entry)
@@ -63,8 +64,8 @@ func needsNewCase(v entity.Viewer, c *pb.Case, req *pb.FileReportRequest) bool {
 	case c.AboutErased: // A new account may have the same ID.
 		return mayHaveChanged
 	default: // A full case must not discard a user's evidence.
-		return c.LastSeq >= maxReportEntries && req.Report.Author != "" &&
-			slices.ContainsFunc(req.Evidence, func(e *pb.CaseEntry) bool { return !e.Evidence.GetContext() && !hasEvidence(v, e) })
+		isNew := func(e *pb.CaseEntry) bool { return !e.Evidence.GetContext() && !hasEvidence(v, e) }
+		return c.LastSeq >= maxReportEntries && req.Report.Author != "" && (len(req.Report.Attachments) > 0 || slices.ContainsFunc(req.Evidence, isNew))
 	}
 }
 

@@ -1,8 +1,8 @@
 // Package directory lists and counts a tenant's users, groups and rooms, and enforces their quotas.
 //
 // Each of these entities tells one bucket when it is created and deleted. A bucket stores only numbers and
-// creation times, so names are never copied. directory.go maintains the buckets, lists.go reads them, and
-// quotas.go reserves places.
+// creation times, so names are never copied. directory.go maintains the buckets, lists.go reads them,
+// members.go searches the users by name, and quotas.go reserves places.
 package directory
 
 import (
@@ -16,7 +16,7 @@ import (
 	"kith/actors/user"
 )
 
-// Feature registers the TenantDirectory service, the List methods and their hooks.
+// Feature registers the TenantDirectory and MemberDirectory services, the List methods and their hooks.
 var Feature = entity.Feature{Name: "directory", Parts: []entity.Part{
 	entity.After(onUserCreated),
 	entity.After(onAccountErased),
@@ -35,6 +35,9 @@ var Feature = entity.Feature{Name: "directory", Parts: []entity.Part{
 	entity.Query(describeUser),
 	entity.Query(describeConversation),
 	entity.Query(scanConversations),
+
+	entity.Query(searchMembers),
+	entity.Query(matchMember),
 
 	entity.Command(reserve),
 	entity.Command(settle),

@@ -72,9 +72,7 @@ func readPage(v *entity.View, list pb.DirectoryItem_List, cursor string, limit u
 		return p, err
 	}
 	p.items, p.total = all[0].Items, all[0].Totals.Count
-	slices.SortStableFunc(p.items, func(a, b *pb.DirectoryPosition) int {
-		return cmp.Or(cmp.Compare(a.CreatedAt, b.CreatedAt), cmp.Compare(a.Number, b.Number))
-	})
+	slices.SortStableFunc(p.items, comparePositions)
 	if isNewestFirst(list) {
 		slices.Reverse(p.items)
 	}
@@ -83,6 +81,10 @@ func readPage(v *entity.View, list pb.DirectoryItem_List, cursor string, limit u
 		p.items, p.cursor = p.items[:limit], entity.JoinCursor(uint64(last.CreatedAt), last.Number)
 	}
 	return p, nil
+}
+
+func comparePositions(a, b *pb.DirectoryPosition) int {
+	return cmp.Or(cmp.Compare(a.CreatedAt, b.CreatedAt), cmp.Compare(a.Number, b.Number))
 }
 
 // isNewestFirst follows the order of Easemob's lists.

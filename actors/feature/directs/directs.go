@@ -1,8 +1,8 @@
 // Package directs implements one-to-one conversations. Each pair of users has at most one, and each
 // user has their own side of it (see conversation/direct_sides.go).
 //
-// directs.go opens conversations and applies blocks, requests.go handles message requests, and
-// minors.go rechecks conversations after an age correction.
+// directs.go opens conversations and applies blocks, requests.go handles message requests, personal_links.go
+// manages invite links, and minors.go rechecks conversations after an age correction.
 package directs
 
 import (
@@ -40,11 +40,18 @@ var Feature = entity.Feature{Name: "directs", Parts: []entity.Part{
 	entity.Before(acceptsRequest[*pb.SetProtectedRequest]),
 	entity.Before(acceptsRequest[*pb.JoinCallRequest]),
 
+	entity.Query(getLink),
+	entity.Command(createLink),
+	entity.Command(revokeLink),
+	entity.Query(resolveLink),
+	entity.Query(previewLink),
+	entity.Query(checkLink),
+
 	entity.After(onAgeChanged),
 	entity.Command(review),
 	entity.Before(beforeRecheck),
 	entity.Command(closeForMinor),
-}}
+}, SimHints: entity.SimHints{Values: map[string][]string{"link": {""}}}}
 
 var silentRefusals = policy.NewBool("silent_refusals", true, policy.Setting[bool]{
 	About: "hides from senders that a recipient does not accept their messages: sending succeeds, but nothing is delivered. If " +
@@ -65,10 +72,24 @@ func open(tx *entity.Tx, req *pb.OpenDirectRequest) (*pb.OpenDirectResponse, err
 	if access, _ := accessRows.Get(tx, accessKey(tx, me)); access.GetBlocked() {
 		return nil, errRecipientBlocked
 	}
-	said, err := entity.Ask[*pb.CheckDirectAccessResponse](tx, &pb.CheckDirectAccessRequest{UserId: other, ConversationId: req.ConversationId})
+	check := &pb.CheckDirectAccessRequest{UserId: other, ConversationId: req.ConversationId}
+	if !tx.Caller().Limited { // A link that was posted in public must not let a spammer reach a stranger.
+		check.Link = req.Link
+	}
+	said, err := entity.Ask[*pb.CheckDirectAccessResponse](tx, check)
 	if err != nil {
 		return nil, err
 	}
+	resp, err := openWith(tx, other, said)
+	if err == nil && said.ByLink {
+		err = acceptByLink(tx, other, sideOf(tx, other, said))
+	}
+	return resp, err
+}
+
+// openWith creates or reopens the conversation with other, whose privacy rules gave the answer said.
+func openWith(tx *entity.Tx, other string, said *pb.CheckDirectAccessResponse) (*pb.OpenDirectResponse, error) {
+	me := tx.Caller().User
 	exists := conversation.Info.Has(tx)
 	mine, _ := conversation.Member(tx, me)
 	theirs, _ := conversation.Member(tx, other)
@@ -122,7 +143,7 @@ func sideOf(tx *entity.Tx, other string, said *pb.CheckDirectAccessResponse) pb.
 	if access.GetSeq() > said.Seq {
 		side = access.Side
 	}
-	if (side == pb.Side_ASKED || said.ByGroup) && access.GetDeclined() {
+	if (side == pb.Side_ASKED || said.ByGroup || said.ByLink) && access.GetDeclined() {
 		return pb.Side_CLOSED
 	}
 	return side
@@ -177,13 +198,17 @@ func checkAccess(v *entity.View, req *pb.CheckDirectAccessRequest) (*pb.CheckDir
 	if entity.IsAssistant(req.UserId) || !user.CreateUsers.Of(v) && !user.Accounts.Has(v) { // There is no account to store the dialog in.
 		return nil, user.ErrNotFound.With(req.UserId)
 	}
-	who := user.Requester{Caller: v.Caller()}
+	if req.Link != "" && !isWorkingLink(v, req.Link) {
+		return nil, errPersonalLinkInvalid
+	}
+	who := user.Requester{Caller: v.Caller(), HasLink: req.Link != ""}
 	side, asks := sideFor(v, who)
 	if asks && user.SharesGroup(v, req.UserId, req.ConversationId) {
 		who.Acquainted = true
 		side, asks = sideFor(v, who)
 	}
 	resp := &pb.CheckDirectAccessResponse{Side: side, Asks: asks, Seq: v.Head().Seq, ByGroup: who.Acquainted}
+	resp.ByLink = who.HasLink && linkOpensChat(v)
 	if !asks {
 		return resp, nil
 	}

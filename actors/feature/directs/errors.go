@@ -16,6 +16,8 @@ var (
 		"this user has deleted their account")
 	errCannotMessageUser = entity.DefineError(entity.Denied, "cannot_message_user",
 		"you cannot send messages to this user")
+	errPersonalLinkInvalid = entity.DefineError(entity.NotFound, "personal_link_invalid",
+		"this invite link does not work; ask its owner for a new one")
 	errNotDirectChat = entity.DefineError(entity.Invalid, "not_direct_chat",
 		"this is available only in one-to-one chats")
 	errMessageRequestPending = entity.DefineError(entity.Denied, "message_request_pending",

@@ -36,12 +36,14 @@ func review(tx *entity.Tx, req *pb.ReviewDirectsRequest) (*pb.ReviewDirectsRespo
 	return &pb.ReviewDirectsResponse{}, nil
 }
 
-// beforeRecheck closes unanswered conversations with peers who may no longer message the user.
+// beforeRecheck closes unanswered conversations with peers who may no longer message the user. Only the conversation
+// knows whether it was accepted by the user's invite link.
 func beforeRecheck(tx *entity.Tx, req *pb.RecheckRequest) error {
 	account, _ := user.Accounts.Get(tx)
 	for _, id := range user.FailingRecheck(tx, req, pb.PrivacyAction_SEND_MESSAGE) {
 		number := tx.DirectNumber(account.GetUserId(), id)
-		if d, _ := user.Dialogs.Get(tx, pb.DialogKey{Conversation: number}); d.GetPeer() == id && !d.Left && (d.Silent || d.Side == pb.Side_ASKED) {
+		d, _ := user.Dialogs.Get(tx, pb.DialogKey{Conversation: number})
+		if d.GetPeer() == id && !d.Left && (d.Silent || d.Side == pb.Side_ASKED || personalLinks.Has(tx)) {
 			tx.Tell(entity.Conversation(tx.Self().Tenant, number), &pb.CloseForMinorRequest{UserId: account.UserId})
 		}
 	}
@@ -51,7 +53,7 @@ func beforeRecheck(tx *entity.Tx, req *pb.RecheckRequest) error {
 func closeForMinor(tx *entity.Tx, req *pb.CloseForMinorRequest) (*pb.CloseForMinorResponse, error) {
 	info := conversation.Of(tx)
 	minor, here := conversation.Member(tx, req.UserId)
-	if !here || minor.Number != info.Asked && minor.Number != info.Silent {
+	if !here || minor.Number != info.Asked && minor.Number != info.Silent && conversation.IsActiveMember(tx, req.UserId) {
 		return &pb.CloseForMinorResponse{}, nil
 	}
 	return &pb.CloseForMinorResponse{Closed: true}, conversation.SetSide(tx, minor, pb.Side_CLOSED, true)

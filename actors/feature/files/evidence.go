@@ -62,7 +62,7 @@ func attachEvidence(tx *entity.Tx, req *pb.AttachEvidenceFileRequest) (*pb.Share
 }
 
 func findEvidence(v *entity.View, req *pb.FindEvidenceFileRequest) (*pb.LocateFileResponse, error) {
-	entry, err := readableEvidence(v, req.Ref)
+	content, err := readableEvidence(v, req.Ref)
 	if err != nil {
 		return nil, err
 	}
@@ -78,11 +78,11 @@ func findEvidence(v *entity.View, req *pb.FindEvidenceFileRequest) (*pb.LocateFi
 	case index.Object == "":
 		return nil, errFileDeleted
 	}
-	return &pb.LocateFileResponse{Object: index.Object, Key: index.Key, Metadata: f.Metadata, Name: entry.Evidence.Content.GetFile().GetName()}, nil
+	return &pb.LocateFileResponse{Object: index.Object, Key: index.Key, Metadata: f.Metadata, Name: content.GetFile().GetName()}, nil
 }
 
-// readableEvidence returns an entry that contains the file, and that Cases.Get shows to the caller.
-func readableEvidence(v *entity.View, ref string) (*pb.CaseEntry, error) {
+// readableEvidence returns evidence or an attachment that contains the file, and that Cases.Get shows to the caller.
+func readableEvidence(v *entity.View, ref string) (*pb.Content, error) {
 	me := trust.Actor(v)
 	party := trust.IsParty(v, me)
 	c, reviewer, err := trust.RequireReviewer(v)
@@ -90,10 +90,17 @@ func readableEvidence(v *entity.View, ref string) (*pb.CaseEntry, error) {
 		return nil, err
 	}
 	for _, entry := range trust.Entries.Scan(v, nil) {
-		readable := reviewer == trust.Staff || party && entry.Party == me ||
-			reviewer == trust.TribeModerator && c.State != pb.Case_CLOSED && !entry.StaffOnly
-		if readable && slices.Contains(conversation.Files(entry.Evidence.GetContent()), ref) {
-			return entry, nil
+		var readable []*pb.Content
+		switch {
+		case reviewer == trust.Staff || party && entry.Party == me:
+			readable = trust.Contents(entry)
+		case reviewer == trust.TribeModerator && c.State != pb.Case_CLOSED && !entry.StaffOnly:
+			readable = []*pb.Content{entry.Evidence.GetContent()}
+		}
+		for _, content := range readable {
+			if slices.Contains(conversation.Files(content), ref) {
+				return content, nil
+			}
 		}
 	}
 	return nil, errFileNotFound

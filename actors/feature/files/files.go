@@ -28,6 +28,7 @@ import (
 // implemented in internal/service/files.
 var Feature = entity.Feature{Name: "files", Parts: []entity.Part{
 	entity.Command(begin),
+	entity.Command(beginAttachment),
 	entity.Query(upload),
 	entity.Command(progress),
 	entity.Command(finish),

@@ -37,6 +37,12 @@ func requireVisibleAt(v *entity.View, at *pb.FilePlace, owner uint64) (name stri
 	switch {
 	case v.Caller().IsTenant() && (at.UserId != "" || at.Seq != 0): // A server key cannot read avatars or attachments directly.
 		return "", errFileNotFound
+	case at.Link != "":
+		summary, err := entity.Ask[*pb.InviteSummary](v, conversation.InviteSummaryRequest(at.ConversationId, at.Link))
+		if err == nil && summary.Photo != at.Ref {
+			err = errFileNotFound
+		}
+		return "", err
 	case at.UserId != "":
 		card := user.Cards(v, []user.CardQuery{{UserID: at.UserId, Via: at.ConversationId}})[0]
 		if card.Err != nil {

@@ -10,6 +10,7 @@ import (
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/trust"
 	"kith/actors/user"
 )
 
@@ -40,6 +41,13 @@ func begin(tx *entity.Tx, req *pb.BeginFileRequest) (*pb.BeginFileResponse, erro
 	spaces.Put(tx, space)
 	put(tx, space.LastId, f)
 	return &pb.BeginFileResponse{Ref: refOf(tx, tx.Self().ID, space.LastId), Until: f.Due}, nil
+}
+
+func beginAttachment(tx *entity.Tx, req *pb.BeginAttachmentRequest) (*pb.BeginFileResponse, error) {
+	if err := validateSize(req.Bytes, trust.MaxAttachmentBytes); err != nil {
+		return nil, err
+	}
+	return begin(tx, &pb.BeginFileRequest{Bytes: req.Bytes, Name: req.Name, Mime: req.Mime})
 }
 
 // admit validates a new upload and checks it against the user's and the tenant's limits.

@@ -94,6 +94,7 @@ var Feature = entity.Feature{Name: "groups", Parts: []entity.Part{
 	entity.Query(listOwnRequests),
 	entity.Command(createLink),
 	entity.Query(listLinks),
+	entity.Query(previewLink),
 	entity.Command(revokeLink),
 	entity.After(onGroupChanged),
 

@@ -97,6 +97,7 @@ func membersToInvite(v *entity.View, req *pb.MembersToInviteRequest) (*pb.Member
 	}
 	users, cursor := conversation.MembersAfter(v, after, limit)
 	users = slices.DeleteFunc(users, entity.IsAutomated) // Bots and assistants must be added explicitly.
+	users = withoutHiddenMinors(v, me, users)
 	resp := &pb.MembersToInviteResponse{UserIds: users, Cursor: cursor}
 	if int(conversation.Of(v).Members) <= conversation.MaxAcquainted.Of(v) {
 		resp.Acquainted = conversation.AcquaintedMembers(v, me, conversation.ActiveMembers(v, users))

@@ -1,6 +1,7 @@
 package groups
 
 import (
+	"cmp"
 	"crypto/subtle"
 	"encoding/base64"
 	"strconv"
@@ -151,6 +152,18 @@ func listLinks(v *entity.View, req *pb.ListInviteLinksRequest) (*pb.ListInviteLi
 		after, resp.Links = uint64(key.Id), append(resp.Links, linkItem(v, key, row, rights.Has(pb.Right_INVITE)))
 	}
 	return resp, nil
+}
+
+// previewLink hides the name and photo of a delisted conversation, and of a group that only a tribe's members can join.
+func previewLink(v *entity.View, req *pb.PreviewInviteLinkRequest) (*pb.InviteSummary, error) {
+	if _, link := findLink(v, req.Link); link == nil || closed(v) {
+		return nil, errInviteLinkInvalid
+	}
+	info := conversation.Of(v)
+	if info.ParentId != 0 || len(info.DelistedBy) > 0 {
+		return &pb.InviteSummary{Type: info.Type}, nil
+	}
+	return &pb.InviteSummary{Type: info.Type, Name: info.Name, Photo: cmp.Or(info.Photo, conversation.CoverFor(v).GetMedia().GetRef())}, nil
 }
 
 func revokeLink(tx *entity.Tx, req *pb.RevokeInviteLinkRequest) (*pb.RevokeInviteLinkResponse, error) {

@@ -2,6 +2,7 @@ package groups
 
 import (
 	"iter"
+	"slices"
 
 	"kith/actors/conversation"
 	"kith/actors/entity"
@@ -22,7 +23,11 @@ func members(v *entity.View, req *pb.GroupMembersRequest) (*pb.GroupMembersRespo
 	if v.Caller().IsTenant() {
 		limit = max(limit, int(min(req.Limit, maxTenantMembersPage)))
 	}
+	if hidesMinors(v, me) {
+		limit = min(limit, entity.QueryAsks.Of(v)/2)
+	}
 	resp := &pb.GroupMembersResponse{}
+	var ids []string
 	last, moderator := uint64(0), seesSanctions(v, me)
 	for user := range listed(v, me, req.Admins, after) {
 		if len(resp.Members) == limit {
@@ -32,7 +37,10 @@ func members(v *entity.View, req *pb.GroupMembersRequest) (*pb.GroupMembersRespo
 		last = user
 		m, _ := conversation.Members.Get(v, pb.MemberKey{User: user})
 		resp.Members = append(resp.Members, cardOf(v, m, moderator || m.Number == me.Number))
+		ids = append(ids, m.UserId)
 	}
+	ids = withoutHiddenMinors(v, me, ids)
+	resp.Members = slices.DeleteFunc(resp.Members, func(m *pb.GroupMember) bool { return !slices.Contains(ids, m.UserId) })
 	return resp, nil
 }
 
@@ -57,6 +65,7 @@ func memberIDs(v *entity.View, req *pb.MemberIdsRequest) (*pb.MemberIdsResponse,
 		m, _ := conversation.Members.Get(v, pb.MemberKey{User: user})
 		last, resp.UserIds = user, append(resp.UserIds, m.GetUserId())
 	}
+	resp.UserIds = withoutHiddenMinors(v, me, resp.UserIds)
 	return resp, nil
 }
 

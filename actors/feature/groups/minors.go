@@ -9,6 +9,32 @@ import (
 	"kith/actors/user"
 )
 
+// hidesMinors reports whether the member lists that me reads omit minors. They do wherever strangers can meet.
+//
+// Moderators see everyone, because they must be able to remove any member. So do the members of a small private group
+// or an encrypted one, who must know who reads their messages.
+func hidesMinors(v entity.Viewer, me *pb.Member) bool {
+	info := conversation.Of(v)
+	hasStrangers := info.Type == pb.Conversation_TRIBE || info.ParentId != 0 || info.PublicFrom != 0 || info.Username != "" ||
+		info.JoinRule == pb.JoinRule_OPEN || info.JoinRule == pb.JoinRule_BY_REQUEST || int(info.Members) > conversation.MaxAcquainted.Of(v)
+	return hasStrangers && !info.Encrypted && !v.Caller().IsTenant() && !seesSanctions(v, me)
+}
+
+// withoutHiddenMinors returns the given members, except for the minors that me may not list. Admins are always listed.
+func withoutHiddenMinors(v entity.Viewer, me *pb.Member, ids []string) []string {
+	if !hidesMinors(v, me) {
+		return ids
+	}
+	hidden := user.HiddenMinors(v, ids)
+	return slices.DeleteFunc(ids, func(id string) bool {
+		if !hidden[id] {
+			return false
+		}
+		m, _ := conversation.Member(v, id)
+		return m.GetRole() < pb.Role_ADMIN
+	})
+}
+
 // onAgeChanged rechecks a minor's inviters after an age correction. It then starts a review of the user's
 // conversations, which store who added them.
 func onAgeChanged(tx *entity.Tx, changed *pb.AgeChanged) error {

@@ -16,6 +16,9 @@ func explain(v *entity.View, req *pb.ExplainPrivacyRequest) (*pb.ExplainPrivacyR
 	}
 	resp := &pb.ExplainPrivacyResponse{}
 	for act := pb.PrivacyAction_PRIVACY_ACTION_UNSPECIFIED + 1; valid(act); act++ {
+		if lacksDirectory(v, act) {
+			continue
+		}
 		d := decide(act)
 		resp.Decisions = append(resp.Decisions, &pb.PrivacyDecision{Act: act, Allowed: d.Allowed, Reason: d.Reason, Audience: d.Audience})
 	}

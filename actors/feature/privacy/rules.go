@@ -12,7 +12,7 @@ func get(v *entity.View, _ *pb.GetPrivacyRequest) (*pb.GetPrivacyResponse, error
 	}
 	resp := &pb.GetPrivacyResponse{}
 	for act := pb.PrivacyAction_PRIVACY_ACTION_UNSPECIFIED + 1; valid(act); act++ {
-		if act == pb.PrivacyAction_SEE_GENDER && !user.GenderAndInterests.Of(v) {
+		if act == pb.PrivacyAction_SEE_GENDER && !user.GenderAndInterests.Of(v) || lacksDirectory(v, act) {
 			continue
 		}
 		rule, _ := user.Rules.Get(v, pb.PrivacyRuleKey{Act: uint32(act)})
@@ -22,6 +22,11 @@ func get(v *entity.View, _ *pb.GetPrivacyRequest) (*pb.GetPrivacyResponse, error
 		})
 	}
 	return resp, nil
+}
+
+// lacksDirectory reports whether act concerns a member directory that the tenant does not have.
+func lacksDirectory(v entity.Viewer, act pb.PrivacyAction) bool {
+	return act == pb.PrivacyAction_FIND_BY_NAME && !user.MemberDirectory.Of(v)
 }
 
 func valid(act pb.PrivacyAction) bool { return act > 0 && pb.PrivacyAction_name[int32(act)] != "" }

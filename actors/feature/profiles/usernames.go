@@ -121,17 +121,12 @@ func find(v *entity.View, req *pb.FindNameRequest) (*pb.FindNameResponse, error)
 	return &pb.FindNameResponse{UserId: owner.UserId}, nil
 }
 
-// isProtectedMinor reports whether userID is a minor and the caller is an adult stranger. It fails closed:
-// if either user's status is unavailable, it returns true.
+// isProtectedMinor reports whether userID is a minor and the caller is an adult stranger.
 func isProtectedMinor(v *entity.View, userID string) bool {
 	if v.Caller().User == "" { // An internal lookup for a sign-in or the operator.
 		return false
 	}
-	if they, err := user.QueryStatus(v, userID); err != nil || !they.Minor || they.Knows {
-		return err != nil
-	}
-	me, err := user.QueryStatus(v, v.Caller().User)
-	return err != nil || !me.Minor
+	return user.HiddenMinors(v, []string{userID})[userID]
 }
 
 // nameClaimed runs on the user who claimed a username, and releases their previous one.

@@ -60,10 +60,15 @@ func send(tx *entity.Tx, req *pb.SendReportRequest) (*pb.SendReportResponse, err
 	if err != nil {
 		return nil, err
 	}
+	attachments, err := trust.Attachments(tx, req.Attachments)
+	if err != nil {
+		return nil, err
+	}
 	if err := spendQuota(tx); err != nil {
 		return nil, err
 	}
-	report.Report = &pb.CaseEntry{Author: tx.Caller().User, Reason: req.Reason, Text: req.Text}
+	report.Report = &pb.CaseEntry{Author: tx.Caller().User, Reason: req.Reason, Text: req.Text, Attachments: attachments}
+	report.ForStaff = report.ForStaff || len(attachments) > 0
 	if report.TribeId != 0 {
 		tx.Tell(entity.Conversation(tx.Self().Tenant, report.TribeId), &pb.RouteReportRequest{Report: report})
 	} else {

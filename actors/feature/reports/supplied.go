@@ -10,7 +10,7 @@ import (
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
-	"kith/actors/user"
+	"kith/actors/trust"
 )
 
 // The server cannot read encrypted messages, and does not store the messages of rooms, so the reporter supplies
@@ -136,15 +136,9 @@ func isAcceptable(v entity.Viewer, content *pb.Content) bool {
 
 // uploadContent returns one of the reporter's uploads as an image or a document.
 func uploadContent(v entity.Viewer, ref string) (*pb.Content, error) {
-	owner, id := conversation.ParseFileRef(v, ref)
-	file, _ := user.Files.Get(v, pb.OwnFileKey{Id: id})
-	meta := file.GetMetadata()
-	if owner != v.Self().ID || meta == nil {
+	file := trust.OwnUpload(v, ref)
+	if file.GetMetadata() == nil {
 		return nil, entity.ErrFieldInvalid.With("decrypted.uploads", "must be files that you have uploaded completely")
 	}
-	media := &pb.Media{Ref: ref, Mime: meta.Mime, Bytes: meta.Bytes}
-	if meta.Kind == pb.FileMetadata_IMAGE {
-		return &pb.Content{Type: &pb.Content_Image{Image: &pb.Image{Media: media, Width: meta.Width, Height: meta.Height}}}, nil
-	}
-	return &pb.Content{Type: &pb.Content_File{File: &pb.File{Media: media, Name: file.Name}}}, nil
+	return trust.UploadContent(ref, file), nil
 }

@@ -34,6 +34,10 @@ func appeal(tx *entity.Tx, req *pb.AppealSanctionRequest) (*pb.AppealSanctionRes
 	if err := cmp.Or(requireAppealable(tx, s), trust.RequireText("text", req.Text)); err != nil {
 		return nil, err
 	}
+	attachments, err := trust.Attachments(tx, req.Attachments)
+	if err != nil {
+		return nil, err
+	}
 	parent := &pb.AppealedCaseResponse{}
 	if s.CaseId != 0 {
 		if parent, err = entity.Ask[*pb.AppealedCaseResponse](tx, &pb.AppealedCaseRequest{CaseId: s.CaseId, Reviewer: s.Reviewer}); err != nil {
@@ -42,7 +46,7 @@ func appeal(tx *entity.Tx, req *pb.AppealSanctionRequest) (*pb.AppealSanctionRes
 	}
 	c := &pb.Case{Kind: pb.Case_APPEAL, About: me, Reason: s.Rule, ParentId: s.CaseId, FirstReviewer: parent.FirstReviewer, Queue: pb.StaffMember_MODERATOR}
 	if s.TribeId != 0 {
-		if err := routeTribeAppeal(tx, c, s, parent.ForStaff); err != nil {
+		if err := routeTribeAppeal(tx, c, s, parent.ForStaff || len(attachments) > 0); err != nil {
 			return nil, err
 		}
 	}
@@ -50,7 +54,7 @@ func appeal(tx *entity.Tx, req *pb.AppealSanctionRequest) (*pb.AppealSanctionRes
 	trust.AddParty(tx, c, me)
 	s = s.CloneVT()
 	s.Reviewer = 0
-	trust.AddEntry(tx, c, &pb.CaseEntry{Type: pb.CaseEntry_MESSAGE, Author: me, Party: me, Text: req.Text, Sanction: s})
+	trust.AddEntry(tx, c, &pb.CaseEntry{Type: pb.CaseEntry_MESSAGE, Author: me, Party: me, Text: req.Text, Sanction: s, Attachments: attachments})
 	for _, entry := range parent.Evidence {
 		trust.AddEntry(tx, c, entry)
 	}
@@ -70,7 +74,7 @@ func requireAppealable(v entity.Viewer, s *pb.Sanction) error {
 	return nil
 }
 
-// routeTribeAppeal assigns the appeal c to the tribe that imposed s, unless staff also received the report or
+// routeTribeAppeal assigns the appeal c to the tribe that imposed s, unless staff must see it or
 // the tribe has no other moderator.
 func routeTribeAppeal(tx *entity.Tx, c *pb.Case, s *pb.Sanction, forStaff bool) error {
 	if ok, err := user.SpendQuota(tx, "appeals", user.DailyQuota(maxTribeAppealsPerDay), 1); !ok {

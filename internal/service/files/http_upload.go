@@ -23,8 +23,10 @@ import (
 // curl, Tus-Resumable is optional and Upload-Length defaults to Content-Length.
 const (
 	uploadsPath = "/v1/uploads"
-	// uploadRules is the method whose scopes and requirements apply to uploads.
+	// uploadRules is the method whose scopes and requirements apply to the creation of uploads.
 	uploadRules = "Files.Begin"
+	// transferRules applies to an upload that has begun. It also admits suspended users, who can begin attachments.
+	transferRules = "Files.BeginAttachment"
 
 	tusVersion    = "1.0.0"
 	tusExtensions = "creation,creation-with-upload,termination,expiration,checksum"

@@ -20,7 +20,7 @@ func (s *Service) Mount(h *httpapi.Server) (err error) {
 	encryptedUploads.OptionsHeaders["Tus-Extension"] = "expiration,checksum"
 	return errors.Join(h.Handle(s, "Files", "EncryptedFiles"), h.Mount(
 		tusRoute(uploadsPath, uploadRules, s.createUpload, http.MethodPost),
-		tusRoute(uploadsPath+"/{ref}", uploadRules, s.serveUpload, http.MethodHead, http.MethodPatch, http.MethodDelete, http.MethodPost),
+		tusRoute(uploadsPath+"/{ref}", transferRules, s.serveUpload, http.MethodHead, http.MethodPatch, http.MethodDelete, http.MethodPost),
 		httpapi.Route{Path: filesPath + "{ref}", Name: "file", Rules: fileRules, Middleware: s.withFileLink, Serve: s.serveDownload},
 		encryptedUploads,
 		httpapi.Route{Path: encryptedFilesPath + "{id}", Name: "file", Rules: fileRules, Serve: s.serveEncryptedDownload},

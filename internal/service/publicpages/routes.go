@@ -12,6 +12,7 @@ import (
 
 	"kith/actors/conversation"
 	"kith/actors/entity"
+	"kith/actors/invoke"
 	"kith/actors/pb"
 	"kith/gateway/httpapi"
 	"kith/gateway/ratelimit"
@@ -58,12 +59,14 @@ type visitorKey struct {
 	image   bool
 }
 
-// A Service serves the public pages. All exported fields are required.
+// A Service serves the public pages and the previews of invite links. All exported fields are required.
 type Service struct {
 	Sites      func(host string) []Site // returns up to MaxSites tenants that may have pages at host
 	Tenant     func(name string) (entity.Tenant, bool)
 	Processors func(entity.Tenant) processors.Register
 	Files      *files.Service
+	Host       invoke.Submitter
+	Registry   *entity.Registry
 	Client     bool // whether the web client is also served
 
 	now      func() time.Time

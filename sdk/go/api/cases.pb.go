@@ -39,7 +39,10 @@ type OpenCaseRequest struct {
 	// For privacy staff: the user that a letter or an order concerns.
 	UserId string `protobuf:"bytes,4,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	// For LEGAL: the order's deadline, in Unix milliseconds.
-	DueAt         int64 `protobuf:"varint,5,opt,name=due_at,json=dueAt,proto3" json:"due_at,omitempty"`
+	DueAt int64 `protobuf:"varint,5,opt,name=due_at,json=dueAt,proto3" json:"due_at,omitempty"`
+	// For the caller's own request: the refs of up to 5 screenshots or documents from Files.BeginAttachment. A
+	// requester can attach 20 files to a case (`too_many_case_attachments`). They are deleted with their entry.
+	Attachments   []string `protobuf:"bytes,6,rep,name=attachments,proto3" json:"attachments,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -130,6 +133,13 @@ func (x *OpenCaseRequest) GetDueAt() int64 {
 	return 0
 }
 
+func (x *OpenCaseRequest) GetAttachments() []string {
+	if x != nil {
+		return x.Attachments
+	}
+	return nil
+}
+
 type OpenCaseResponse struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	CaseId uint64                 `protobuf:"varint,1,opt,name=case_id,json=caseId,proto3" json:"case_id,omitempty"`
@@ -190,7 +200,9 @@ type ReplyToCaseRequest struct {
 	// Up to 4,096 characters.
 	Text string `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"`
 	// For reviewers: hides the text from the requester. Implied in a case without a requester.
-	Note          bool `protobuf:"varint,4,opt,name=note,proto3" json:"note,omitempty"`
+	Note bool `protobuf:"varint,4,opt,name=note,proto3" json:"note,omitempty"`
+	// For the requester: as in OpenCaseRequest.
+	Attachments   []string `protobuf:"bytes,5,rep,name=attachments,proto3" json:"attachments,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -251,6 +263,13 @@ func (x *ReplyToCaseRequest) GetNote() bool {
 		return x.Note
 	}
 	return false
+}
+
+func (x *ReplyToCaseRequest) GetAttachments() []string {
+	if x != nil {
+		return x.Attachments
+	}
+	return nil
 }
 
 type ReplyToCaseResponse struct {
@@ -1572,7 +1591,7 @@ var File_kith_api_v1_cases_proto protoreflect.FileDescriptor
 
 const file_kith_api_v1_cases_proto_rawDesc = "" +
 	"\n" +
-	"\x17kith/api/v1/cases.proto\x12\vkith.api.v1\x1a\x18kith/api/v1/rights.proto\x1a\x17kith/api/v1/staff.proto\x1a\x17kith/api/v1/trust.proto\"\xa4\x02\n" +
+	"\x17kith/api/v1/cases.proto\x12\vkith.api.v1\x1a\x18kith/api/v1/rights.proto\x1a\x17kith/api/v1/staff.proto\x1a\x17kith/api/v1/trust.proto\"\xc6\x02\n" +
 	"\x0fOpenCaseRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\"\n" +
@@ -1582,16 +1601,18 @@ const file_kith_api_v1_cases_proto_rawDesc = "" +
 	"\x05right\x18- \x01(\x0e2!.kith.api.v1.PrivacyRequest.RightR\x05right\x12%\n" +
 	"\x0eidentity_check\x18. \x01(\tR\ridentityCheck\x12\x17\n" +
 	"\auser_id\x18\x04 \x01(\tR\x06userId\x12\x15\n" +
-	"\x06due_at\x18\x05 \x01(\x03R\x05dueAt\"B\n" +
+	"\x06due_at\x18\x05 \x01(\x03R\x05dueAt\x12 \n" +
+	"\vattachments\x18\x06 \x03(\tR\vattachments\"B\n" +
 	"\x10OpenCaseResponse\x12\x17\n" +
 	"\acase_id\x18\x01 \x01(\x04R\x06caseId\x12\x15\n" +
-	"\x06due_at\x18\x02 \x01(\x03R\x05dueAt\"t\n" +
+	"\x06due_at\x18\x02 \x01(\x03R\x05dueAt\"\x96\x01\n" +
 	"\x12ReplyToCaseRequest\x12\x17\n" +
 	"\acase_id\x18\x01 \x01(\x04R\x06caseId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x12\n" +
 	"\x04text\x18\x03 \x01(\tR\x04text\x12\x12\n" +
-	"\x04note\x18\x04 \x01(\bR\x04note\"\x15\n" +
+	"\x04note\x18\x04 \x01(\bR\x04note\x12 \n" +
+	"\vattachments\x18\x05 \x03(\tR\vattachments\"\x15\n" +
 	"\x13ReplyToCaseResponse\"Y\n" +
 	"\x0eGetCaseRequest\x12\x17\n" +
 	"\acase_id\x18\x01 \x01(\x04R\x06caseId\x12\x16\n" +

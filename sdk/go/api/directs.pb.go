@@ -31,8 +31,11 @@ type OpenDirectRequest struct {
 	// Optional. A conversation that both users belong to. The recipient's privacy rules may allow more for
 	// users who share one.
 	ConversationId uint64 `protobuf:"varint,3,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// Optional. The token of the user's invite link, which opens the conversation as if they had accepted it. See
+	// PersonalLinks. If the link does not work, the call fails with `personal_link_invalid`.
+	Link          string `protobuf:"bytes,4,opt,name=link,proto3" json:"link,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *OpenDirectRequest) Reset() {
@@ -84,6 +87,13 @@ func (x *OpenDirectRequest) GetConversationId() uint64 {
 		return x.ConversationId
 	}
 	return 0
+}
+
+func (x *OpenDirectRequest) GetLink() string {
+	if x != nil {
+		return x.Link
+	}
+	return ""
 }
 
 type OpenDirectResponse struct {
@@ -461,12 +471,13 @@ var File_kith_api_v1_directs_proto protoreflect.FileDescriptor
 
 const file_kith_api_v1_directs_proto_rawDesc = "" +
 	"\n" +
-	"\x19kith/api/v1/directs.proto\x12\vkith.api.v1\"t\n" +
+	"\x19kith/api/v1/directs.proto\x12\vkith.api.v1\"\x88\x01\n" +
 	"\x11OpenDirectRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12'\n" +
-	"\x0fconversation_id\x18\x03 \x01(\x04R\x0econversationId\"U\n" +
+	"\x0fconversation_id\x18\x03 \x01(\x04R\x0econversationId\x12\x12\n" +
+	"\x04link\x18\x04 \x01(\tR\x04link\"U\n" +
 	"\x12OpenDirectResponse\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x16\n" +
 	"\x06opened\x18\x02 \x01(\bR\x06opened\"]\n" +

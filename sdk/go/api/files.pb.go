@@ -72,7 +72,7 @@ func (x FileMetadata_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use FileMetadata_Kind.Descriptor instead.
 func (FileMetadata_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{17, 0}
+	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{18, 0}
 }
 
 type OwnFile_State int32
@@ -126,7 +126,7 @@ func (x OwnFile_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use OwnFile_State.Descriptor instead.
 func (OwnFile_State) EnumDescriptor() ([]byte, []int) {
-	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{18, 0}
+	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{19, 0}
 }
 
 type BeginFileRequest struct {
@@ -211,6 +211,75 @@ func (x *BeginFileRequest) GetOriginal() bool {
 	return false
 }
 
+// BeginAttachmentRequest has the fields of BeginFileRequest.
+type BeginAttachmentRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	RequestId     string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	Bytes         uint64                 `protobuf:"varint,2,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	Name          string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`
+	Mime          string                 `protobuf:"bytes,4,opt,name=mime,proto3" json:"mime,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BeginAttachmentRequest) Reset() {
+	*x = BeginAttachmentRequest{}
+	mi := &file_kith_api_v1_files_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BeginAttachmentRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BeginAttachmentRequest) ProtoMessage() {}
+
+func (x *BeginAttachmentRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_kith_api_v1_files_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BeginAttachmentRequest.ProtoReflect.Descriptor instead.
+func (*BeginAttachmentRequest) Descriptor() ([]byte, []int) {
+	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *BeginAttachmentRequest) GetRequestId() string {
+	if x != nil {
+		return x.RequestId
+	}
+	return ""
+}
+
+func (x *BeginAttachmentRequest) GetBytes() uint64 {
+	if x != nil {
+		return x.Bytes
+	}
+	return 0
+}
+
+func (x *BeginAttachmentRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *BeginAttachmentRequest) GetMime() string {
+	if x != nil {
+		return x.Mime
+	}
+	return ""
+}
+
 type BeginFileResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Ref   string                 `protobuf:"bytes,1,opt,name=ref,proto3" json:"ref,omitempty"`
@@ -222,7 +291,7 @@ type BeginFileResponse struct {
 
 func (x *BeginFileResponse) Reset() {
 	*x = BeginFileResponse{}
-	mi := &file_kith_api_v1_files_proto_msgTypes[1]
+	mi := &file_kith_api_v1_files_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -234,7 +303,7 @@ func (x *BeginFileResponse) String() string {
 func (*BeginFileResponse) ProtoMessage() {}
 
 func (x *BeginFileResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_files_proto_msgTypes[1]
+	mi := &file_kith_api_v1_files_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -247,7 +316,7 @@ func (x *BeginFileResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginFileResponse.ProtoReflect.Descriptor instead.
 func (*BeginFileResponse) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{1}
+	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *BeginFileResponse) GetRef() string {
@@ -274,7 +343,7 @@ type ListFilesRequest struct {
 
 func (x *ListFilesRequest) Reset() {
 	*x = ListFilesRequest{}
-	mi := &file_kith_api_v1_files_proto_msgTypes[2]
+	mi := &file_kith_api_v1_files_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -286,7 +355,7 @@ func (x *ListFilesRequest) String() string {
 func (*ListFilesRequest) ProtoMessage() {}
 
 func (x *ListFilesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_files_proto_msgTypes[2]
+	mi := &file_kith_api_v1_files_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -299,7 +368,7 @@ func (x *ListFilesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFilesRequest.ProtoReflect.Descriptor instead.
 func (*ListFilesRequest) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{2}
+	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *ListFilesRequest) GetCursor() string {
@@ -331,7 +400,7 @@ type ListFilesResponse struct {
 
 func (x *ListFilesResponse) Reset() {
 	*x = ListFilesResponse{}
-	mi := &file_kith_api_v1_files_proto_msgTypes[3]
+	mi := &file_kith_api_v1_files_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -343,7 +412,7 @@ func (x *ListFilesResponse) String() string {
 func (*ListFilesResponse) ProtoMessage() {}
 
 func (x *ListFilesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_files_proto_msgTypes[3]
+	mi := &file_kith_api_v1_files_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -356,7 +425,7 @@ func (x *ListFilesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFilesResponse.ProtoReflect.Descriptor instead.
 func (*ListFilesResponse) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{3}
+	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *ListFilesResponse) GetFiles() []*FileItem {
@@ -410,7 +479,7 @@ type FileItem struct {
 
 func (x *FileItem) Reset() {
 	*x = FileItem{}
-	mi := &file_kith_api_v1_files_proto_msgTypes[4]
+	mi := &file_kith_api_v1_files_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -422,7 +491,7 @@ func (x *FileItem) String() string {
 func (*FileItem) ProtoMessage() {}
 
 func (x *FileItem) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_files_proto_msgTypes[4]
+	mi := &file_kith_api_v1_files_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -435,7 +504,7 @@ func (x *FileItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileItem.ProtoReflect.Descriptor instead.
 func (*FileItem) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{4}
+	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *FileItem) GetRef() string {
@@ -497,7 +566,7 @@ type DeleteFileRequest struct {
 
 func (x *DeleteFileRequest) Reset() {
 	*x = DeleteFileRequest{}
-	mi := &file_kith_api_v1_files_proto_msgTypes[5]
+	mi := &file_kith_api_v1_files_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -509,7 +578,7 @@ func (x *DeleteFileRequest) String() string {
 func (*DeleteFileRequest) ProtoMessage() {}
 
 func (x *DeleteFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_files_proto_msgTypes[5]
+	mi := &file_kith_api_v1_files_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -522,7 +591,7 @@ func (x *DeleteFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteFileRequest.ProtoReflect.Descriptor instead.
 func (*DeleteFileRequest) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{5}
+	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *DeleteFileRequest) GetRequestId() string {
@@ -547,7 +616,7 @@ type DeleteFileResponse struct {
 
 func (x *DeleteFileResponse) Reset() {
 	*x = DeleteFileResponse{}
-	mi := &file_kith_api_v1_files_proto_msgTypes[6]
+	mi := &file_kith_api_v1_files_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -559,7 +628,7 @@ func (x *DeleteFileResponse) String() string {
 func (*DeleteFileResponse) ProtoMessage() {}
 
 func (x *DeleteFileResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_files_proto_msgTypes[6]
+	mi := &file_kith_api_v1_files_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -572,14 +641,15 @@ func (x *DeleteFileResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteFileResponse.ProtoReflect.Descriptor instead.
 func (*DeleteFileResponse) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{6}
+	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{7}
 }
 
 // A FilePlace identifies a file and the context that gives the caller access to it. Along with `ref`, set:
 //   - `conversation_id` and `seq` for a message attachment
 //   - `user_id` for a user's avatar, or an image in their friend verification questions
 //   - only `conversation_id` for a group's or channel's photo, or a tribe's cover
-//   - `case_id` for a file in a case's evidence
+//   - `case_id` for a file in a case's evidence or attachments
+//   - `link`, and for a conversation also `conversation_id`, for the photo in an invite link's preview
 //   - nothing else for the caller's own file or a sticker in a pack
 type FilePlace struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -589,13 +659,15 @@ type FilePlace struct {
 	Seq            uint64 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
 	UserId         string `protobuf:"bytes,4,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	CaseId         uint64 `protobuf:"varint,40,opt,name=case_id,json=caseId,proto3" json:"case_id,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// An invite link's token.
+	Link          string `protobuf:"bytes,5,opt,name=link,proto3" json:"link,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *FilePlace) Reset() {
 	*x = FilePlace{}
-	mi := &file_kith_api_v1_files_proto_msgTypes[7]
+	mi := &file_kith_api_v1_files_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -607,7 +679,7 @@ func (x *FilePlace) String() string {
 func (*FilePlace) ProtoMessage() {}
 
 func (x *FilePlace) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_files_proto_msgTypes[7]
+	mi := &file_kith_api_v1_files_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -620,7 +692,7 @@ func (x *FilePlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FilePlace.ProtoReflect.Descriptor instead.
 func (*FilePlace) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{7}
+	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *FilePlace) GetRef() string {
@@ -658,6 +730,13 @@ func (x *FilePlace) GetCaseId() uint64 {
 	return 0
 }
 
+func (x *FilePlace) GetLink() string {
+	if x != nil {
+		return x.Link
+	}
+	return ""
+}
+
 type LinkFileRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	File          *FilePlace             `protobuf:"bytes,1,opt,name=file,proto3" json:"file,omitempty"`
@@ -667,7 +746,7 @@ type LinkFileRequest struct {
 
 func (x *LinkFileRequest) Reset() {
 	*x = LinkFileRequest{}
-	mi := &file_kith_api_v1_files_proto_msgTypes[8]
+	mi := &file_kith_api_v1_files_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -679,7 +758,7 @@ func (x *LinkFileRequest) String() string {
 func (*LinkFileRequest) ProtoMessage() {}
 
 func (x *LinkFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_files_proto_msgTypes[8]
+	mi := &file_kith_api_v1_files_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -692,7 +771,7 @@ func (x *LinkFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkFileRequest.ProtoReflect.Descriptor instead.
 func (*LinkFileRequest) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{8}
+	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *LinkFileRequest) GetFile() *FilePlace {
@@ -712,7 +791,7 @@ type LinkFileResponse struct {
 
 func (x *LinkFileResponse) Reset() {
 	*x = LinkFileResponse{}
-	mi := &file_kith_api_v1_files_proto_msgTypes[9]
+	mi := &file_kith_api_v1_files_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -724,7 +803,7 @@ func (x *LinkFileResponse) String() string {
 func (*LinkFileResponse) ProtoMessage() {}
 
 func (x *LinkFileResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_files_proto_msgTypes[9]
+	mi := &file_kith_api_v1_files_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -737,7 +816,7 @@ func (x *LinkFileResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkFileResponse.ProtoReflect.Descriptor instead.
 func (*LinkFileResponse) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{9}
+	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *LinkFileResponse) GetPath() string {
@@ -760,7 +839,7 @@ type SharedFilesRequest struct {
 
 func (x *SharedFilesRequest) Reset() {
 	*x = SharedFilesRequest{}
-	mi := &file_kith_api_v1_files_proto_msgTypes[10]
+	mi := &file_kith_api_v1_files_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -772,7 +851,7 @@ func (x *SharedFilesRequest) String() string {
 func (*SharedFilesRequest) ProtoMessage() {}
 
 func (x *SharedFilesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_files_proto_msgTypes[10]
+	mi := &file_kith_api_v1_files_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -785,7 +864,7 @@ func (x *SharedFilesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharedFilesRequest.ProtoReflect.Descriptor instead.
 func (*SharedFilesRequest) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{10}
+	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *SharedFilesRequest) GetConversationId() uint64 {
@@ -820,7 +899,7 @@ type SharedFilesResponse struct {
 
 func (x *SharedFilesResponse) Reset() {
 	*x = SharedFilesResponse{}
-	mi := &file_kith_api_v1_files_proto_msgTypes[11]
+	mi := &file_kith_api_v1_files_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -832,7 +911,7 @@ func (x *SharedFilesResponse) String() string {
 func (*SharedFilesResponse) ProtoMessage() {}
 
 func (x *SharedFilesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_files_proto_msgTypes[11]
+	mi := &file_kith_api_v1_files_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -845,7 +924,7 @@ func (x *SharedFilesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharedFilesResponse.ProtoReflect.Descriptor instead.
 func (*SharedFilesResponse) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{11}
+	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *SharedFilesResponse) GetEvents() []*Event {
@@ -873,7 +952,7 @@ type OpenOnceRequest struct {
 
 func (x *OpenOnceRequest) Reset() {
 	*x = OpenOnceRequest{}
-	mi := &file_kith_api_v1_files_proto_msgTypes[12]
+	mi := &file_kith_api_v1_files_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -885,7 +964,7 @@ func (x *OpenOnceRequest) String() string {
 func (*OpenOnceRequest) ProtoMessage() {}
 
 func (x *OpenOnceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_files_proto_msgTypes[12]
+	mi := &file_kith_api_v1_files_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -898,7 +977,7 @@ func (x *OpenOnceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenOnceRequest.ProtoReflect.Descriptor instead.
 func (*OpenOnceRequest) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{12}
+	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *OpenOnceRequest) GetConversationId() uint64 {
@@ -932,7 +1011,7 @@ type OpenOnceResponse struct {
 
 func (x *OpenOnceResponse) Reset() {
 	*x = OpenOnceResponse{}
-	mi := &file_kith_api_v1_files_proto_msgTypes[13]
+	mi := &file_kith_api_v1_files_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -944,7 +1023,7 @@ func (x *OpenOnceResponse) String() string {
 func (*OpenOnceResponse) ProtoMessage() {}
 
 func (x *OpenOnceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_files_proto_msgTypes[13]
+	mi := &file_kith_api_v1_files_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -957,7 +1036,7 @@ func (x *OpenOnceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenOnceResponse.ProtoReflect.Descriptor instead.
 func (*OpenOnceResponse) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{13}
+	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *OpenOnceResponse) GetSeconds() uint32 {
@@ -977,7 +1056,7 @@ type OpenableRequest struct {
 
 func (x *OpenableRequest) Reset() {
 	*x = OpenableRequest{}
-	mi := &file_kith_api_v1_files_proto_msgTypes[14]
+	mi := &file_kith_api_v1_files_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -989,7 +1068,7 @@ func (x *OpenableRequest) String() string {
 func (*OpenableRequest) ProtoMessage() {}
 
 func (x *OpenableRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_files_proto_msgTypes[14]
+	mi := &file_kith_api_v1_files_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1002,7 +1081,7 @@ func (x *OpenableRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenableRequest.ProtoReflect.Descriptor instead.
 func (*OpenableRequest) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{14}
+	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *OpenableRequest) GetConversationId() uint64 {
@@ -1028,7 +1107,7 @@ type OpenableResponse struct {
 
 func (x *OpenableResponse) Reset() {
 	*x = OpenableResponse{}
-	mi := &file_kith_api_v1_files_proto_msgTypes[15]
+	mi := &file_kith_api_v1_files_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1040,7 +1119,7 @@ func (x *OpenableResponse) String() string {
 func (*OpenableResponse) ProtoMessage() {}
 
 func (x *OpenableResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_files_proto_msgTypes[15]
+	mi := &file_kith_api_v1_files_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1053,7 +1132,7 @@ func (x *OpenableResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenableResponse.ProtoReflect.Descriptor instead.
 func (*OpenableResponse) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{15}
+	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *OpenableResponse) GetYes() bool {
@@ -1074,7 +1153,7 @@ type FileQuarantined struct {
 
 func (x *FileQuarantined) Reset() {
 	*x = FileQuarantined{}
-	mi := &file_kith_api_v1_files_proto_msgTypes[16]
+	mi := &file_kith_api_v1_files_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1086,7 +1165,7 @@ func (x *FileQuarantined) String() string {
 func (*FileQuarantined) ProtoMessage() {}
 
 func (x *FileQuarantined) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_files_proto_msgTypes[16]
+	mi := &file_kith_api_v1_files_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1099,7 +1178,7 @@ func (x *FileQuarantined) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileQuarantined.ProtoReflect.Descriptor instead.
 func (*FileQuarantined) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{16}
+	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *FileQuarantined) GetRef() string {
@@ -1118,7 +1197,7 @@ type FileMetadata struct {
 
 func (x *FileMetadata) Reset() {
 	*x = FileMetadata{}
-	mi := &file_kith_api_v1_files_proto_msgTypes[17]
+	mi := &file_kith_api_v1_files_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1130,7 +1209,7 @@ func (x *FileMetadata) String() string {
 func (*FileMetadata) ProtoMessage() {}
 
 func (x *FileMetadata) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_files_proto_msgTypes[17]
+	mi := &file_kith_api_v1_files_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1143,7 +1222,7 @@ func (x *FileMetadata) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileMetadata.ProtoReflect.Descriptor instead.
 func (*FileMetadata) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{17}
+	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{18}
 }
 
 // OwnFile is a namespace for its nested types.
@@ -1155,7 +1234,7 @@ type OwnFile struct {
 
 func (x *OwnFile) Reset() {
 	*x = OwnFile{}
-	mi := &file_kith_api_v1_files_proto_msgTypes[18]
+	mi := &file_kith_api_v1_files_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1167,7 +1246,7 @@ func (x *OwnFile) String() string {
 func (*OwnFile) ProtoMessage() {}
 
 func (x *OwnFile) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_files_proto_msgTypes[18]
+	mi := &file_kith_api_v1_files_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1180,7 +1259,7 @@ func (x *OwnFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnFile.ProtoReflect.Descriptor instead.
 func (*OwnFile) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{18}
+	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{19}
 }
 
 var File_kith_api_v1_files_proto protoreflect.FileDescriptor
@@ -1194,7 +1273,13 @@ const file_kith_api_v1_files_proto_rawDesc = "" +
 	"\x05bytes\x18\x02 \x01(\x04R\x05bytes\x12\x12\n" +
 	"\x04name\x18\x03 \x01(\tR\x04name\x12\x12\n" +
 	"\x04mime\x18\x04 \x01(\tR\x04mime\x12\x1a\n" +
-	"\boriginal\x18\x05 \x01(\bR\boriginal\";\n" +
+	"\boriginal\x18\x05 \x01(\bR\boriginal\"u\n" +
+	"\x16BeginAttachmentRequest\x12\x1d\n" +
+	"\n" +
+	"request_id\x18\x01 \x01(\tR\trequestId\x12\x14\n" +
+	"\x05bytes\x18\x02 \x01(\x04R\x05bytes\x12\x12\n" +
+	"\x04name\x18\x03 \x01(\tR\x04name\x12\x12\n" +
+	"\x04mime\x18\x04 \x01(\tR\x04mime\";\n" +
 	"\x11BeginFileResponse\x12\x10\n" +
 	"\x03ref\x18\x01 \x01(\tR\x03ref\x12\x14\n" +
 	"\x05until\x18\x02 \x01(\x03R\x05until\"@\n" +
@@ -1221,13 +1306,14 @@ const file_kith_api_v1_files_proto_rawDesc = "" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x10\n" +
 	"\x03ref\x18\x02 \x01(\tR\x03ref\"\x14\n" +
-	"\x12DeleteFileResponse\"\x8a\x01\n" +
+	"\x12DeleteFileResponse\"\x9e\x01\n" +
 	"\tFilePlace\x12\x10\n" +
 	"\x03ref\x18\x01 \x01(\tR\x03ref\x12'\n" +
 	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x17\n" +
 	"\auser_id\x18\x04 \x01(\tR\x06userId\x12\x17\n" +
-	"\acase_id\x18( \x01(\x04R\x06caseId\"=\n" +
+	"\acase_id\x18( \x01(\x04R\x06caseId\x12\x12\n" +
+	"\x04link\x18\x05 \x01(\tR\x04link\"=\n" +
 	"\x0fLinkFileRequest\x12*\n" +
 	"\x04file\x18\x01 \x01(\v2\x16.kith.api.v1.FilePlaceR\x04file\"&\n" +
 	"\x10LinkFileResponse\x12\x12\n" +
@@ -1264,9 +1350,10 @@ const file_kith_api_v1_files_proto_rawDesc = "" +
 	"\tUPLOADING\x10\x00\x12\t\n" +
 	"\x05READY\x10\x01\x12\b\n" +
 	"\x04HELD\x10\x02\x12\v\n" +
-	"\aREFUSED\x10\x032\x90\x04\n" +
+	"\aREFUSED\x10\x032\xe8\x04\n" +
 	"\x05Files\x12F\n" +
-	"\x05Begin\x12\x1d.kith.api.v1.BeginFileRequest\x1a\x1e.kith.api.v1.BeginFileResponse\x12J\n" +
+	"\x05Begin\x12\x1d.kith.api.v1.BeginFileRequest\x1a\x1e.kith.api.v1.BeginFileResponse\x12V\n" +
+	"\x0fBeginAttachment\x12#.kith.api.v1.BeginAttachmentRequest\x1a\x1e.kith.api.v1.BeginFileResponse\x12J\n" +
 	"\x04List\x12\x1d.kith.api.v1.ListFilesRequest\x1a\x1e.kith.api.v1.ListFilesResponse\"\x03\x90\x02\x01\x12I\n" +
 	"\x06Delete\x12\x1e.kith.api.v1.DeleteFileRequest\x1a\x1f.kith.api.v1.DeleteFileResponse\x12C\n" +
 	"\x04Link\x12\x1c.kith.api.v1.LinkFileRequest\x1a\x1d.kith.api.v1.LinkFileResponse\x12P\n" +
@@ -1289,53 +1376,56 @@ func file_kith_api_v1_files_proto_rawDescGZIP() []byte {
 }
 
 var file_kith_api_v1_files_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_kith_api_v1_files_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
+var file_kith_api_v1_files_proto_msgTypes = make([]protoimpl.MessageInfo, 20)
 var file_kith_api_v1_files_proto_goTypes = []any{
-	(FileMetadata_Kind)(0),      // 0: kith.api.v1.FileMetadata.Kind
-	(OwnFile_State)(0),          // 1: kith.api.v1.OwnFile.State
-	(*BeginFileRequest)(nil),    // 2: kith.api.v1.BeginFileRequest
-	(*BeginFileResponse)(nil),   // 3: kith.api.v1.BeginFileResponse
-	(*ListFilesRequest)(nil),    // 4: kith.api.v1.ListFilesRequest
-	(*ListFilesResponse)(nil),   // 5: kith.api.v1.ListFilesResponse
-	(*FileItem)(nil),            // 6: kith.api.v1.FileItem
-	(*DeleteFileRequest)(nil),   // 7: kith.api.v1.DeleteFileRequest
-	(*DeleteFileResponse)(nil),  // 8: kith.api.v1.DeleteFileResponse
-	(*FilePlace)(nil),           // 9: kith.api.v1.FilePlace
-	(*LinkFileRequest)(nil),     // 10: kith.api.v1.LinkFileRequest
-	(*LinkFileResponse)(nil),    // 11: kith.api.v1.LinkFileResponse
-	(*SharedFilesRequest)(nil),  // 12: kith.api.v1.SharedFilesRequest
-	(*SharedFilesResponse)(nil), // 13: kith.api.v1.SharedFilesResponse
-	(*OpenOnceRequest)(nil),     // 14: kith.api.v1.OpenOnceRequest
-	(*OpenOnceResponse)(nil),    // 15: kith.api.v1.OpenOnceResponse
-	(*OpenableRequest)(nil),     // 16: kith.api.v1.OpenableRequest
-	(*OpenableResponse)(nil),    // 17: kith.api.v1.OpenableResponse
-	(*FileQuarantined)(nil),     // 18: kith.api.v1.FileQuarantined
-	(*FileMetadata)(nil),        // 19: kith.api.v1.FileMetadata
-	(*OwnFile)(nil),             // 20: kith.api.v1.OwnFile
-	(*Event)(nil),               // 21: kith.api.v1.Event
+	(FileMetadata_Kind)(0),         // 0: kith.api.v1.FileMetadata.Kind
+	(OwnFile_State)(0),             // 1: kith.api.v1.OwnFile.State
+	(*BeginFileRequest)(nil),       // 2: kith.api.v1.BeginFileRequest
+	(*BeginAttachmentRequest)(nil), // 3: kith.api.v1.BeginAttachmentRequest
+	(*BeginFileResponse)(nil),      // 4: kith.api.v1.BeginFileResponse
+	(*ListFilesRequest)(nil),       // 5: kith.api.v1.ListFilesRequest
+	(*ListFilesResponse)(nil),      // 6: kith.api.v1.ListFilesResponse
+	(*FileItem)(nil),               // 7: kith.api.v1.FileItem
+	(*DeleteFileRequest)(nil),      // 8: kith.api.v1.DeleteFileRequest
+	(*DeleteFileResponse)(nil),     // 9: kith.api.v1.DeleteFileResponse
+	(*FilePlace)(nil),              // 10: kith.api.v1.FilePlace
+	(*LinkFileRequest)(nil),        // 11: kith.api.v1.LinkFileRequest
+	(*LinkFileResponse)(nil),       // 12: kith.api.v1.LinkFileResponse
+	(*SharedFilesRequest)(nil),     // 13: kith.api.v1.SharedFilesRequest
+	(*SharedFilesResponse)(nil),    // 14: kith.api.v1.SharedFilesResponse
+	(*OpenOnceRequest)(nil),        // 15: kith.api.v1.OpenOnceRequest
+	(*OpenOnceResponse)(nil),       // 16: kith.api.v1.OpenOnceResponse
+	(*OpenableRequest)(nil),        // 17: kith.api.v1.OpenableRequest
+	(*OpenableResponse)(nil),       // 18: kith.api.v1.OpenableResponse
+	(*FileQuarantined)(nil),        // 19: kith.api.v1.FileQuarantined
+	(*FileMetadata)(nil),           // 20: kith.api.v1.FileMetadata
+	(*OwnFile)(nil),                // 21: kith.api.v1.OwnFile
+	(*Event)(nil),                  // 22: kith.api.v1.Event
 }
 var file_kith_api_v1_files_proto_depIdxs = []int32{
-	6,  // 0: kith.api.v1.ListFilesResponse.files:type_name -> kith.api.v1.FileItem
+	7,  // 0: kith.api.v1.ListFilesResponse.files:type_name -> kith.api.v1.FileItem
 	1,  // 1: kith.api.v1.FileItem.state:type_name -> kith.api.v1.OwnFile.State
 	0,  // 2: kith.api.v1.FileItem.kind:type_name -> kith.api.v1.FileMetadata.Kind
-	9,  // 3: kith.api.v1.LinkFileRequest.file:type_name -> kith.api.v1.FilePlace
-	21, // 4: kith.api.v1.SharedFilesResponse.events:type_name -> kith.api.v1.Event
+	10, // 3: kith.api.v1.LinkFileRequest.file:type_name -> kith.api.v1.FilePlace
+	22, // 4: kith.api.v1.SharedFilesResponse.events:type_name -> kith.api.v1.Event
 	2,  // 5: kith.api.v1.Files.Begin:input_type -> kith.api.v1.BeginFileRequest
-	4,  // 6: kith.api.v1.Files.List:input_type -> kith.api.v1.ListFilesRequest
-	7,  // 7: kith.api.v1.Files.Delete:input_type -> kith.api.v1.DeleteFileRequest
-	10, // 8: kith.api.v1.Files.Link:input_type -> kith.api.v1.LinkFileRequest
-	12, // 9: kith.api.v1.Files.Shared:input_type -> kith.api.v1.SharedFilesRequest
-	14, // 10: kith.api.v1.Files.Open:input_type -> kith.api.v1.OpenOnceRequest
-	16, // 11: kith.api.v1.Files.Openable:input_type -> kith.api.v1.OpenableRequest
-	3,  // 12: kith.api.v1.Files.Begin:output_type -> kith.api.v1.BeginFileResponse
-	5,  // 13: kith.api.v1.Files.List:output_type -> kith.api.v1.ListFilesResponse
-	8,  // 14: kith.api.v1.Files.Delete:output_type -> kith.api.v1.DeleteFileResponse
-	11, // 15: kith.api.v1.Files.Link:output_type -> kith.api.v1.LinkFileResponse
-	13, // 16: kith.api.v1.Files.Shared:output_type -> kith.api.v1.SharedFilesResponse
-	15, // 17: kith.api.v1.Files.Open:output_type -> kith.api.v1.OpenOnceResponse
-	17, // 18: kith.api.v1.Files.Openable:output_type -> kith.api.v1.OpenableResponse
-	12, // [12:19] is the sub-list for method output_type
-	5,  // [5:12] is the sub-list for method input_type
+	3,  // 6: kith.api.v1.Files.BeginAttachment:input_type -> kith.api.v1.BeginAttachmentRequest
+	5,  // 7: kith.api.v1.Files.List:input_type -> kith.api.v1.ListFilesRequest
+	8,  // 8: kith.api.v1.Files.Delete:input_type -> kith.api.v1.DeleteFileRequest
+	11, // 9: kith.api.v1.Files.Link:input_type -> kith.api.v1.LinkFileRequest
+	13, // 10: kith.api.v1.Files.Shared:input_type -> kith.api.v1.SharedFilesRequest
+	15, // 11: kith.api.v1.Files.Open:input_type -> kith.api.v1.OpenOnceRequest
+	17, // 12: kith.api.v1.Files.Openable:input_type -> kith.api.v1.OpenableRequest
+	4,  // 13: kith.api.v1.Files.Begin:output_type -> kith.api.v1.BeginFileResponse
+	4,  // 14: kith.api.v1.Files.BeginAttachment:output_type -> kith.api.v1.BeginFileResponse
+	6,  // 15: kith.api.v1.Files.List:output_type -> kith.api.v1.ListFilesResponse
+	9,  // 16: kith.api.v1.Files.Delete:output_type -> kith.api.v1.DeleteFileResponse
+	12, // 17: kith.api.v1.Files.Link:output_type -> kith.api.v1.LinkFileResponse
+	14, // 18: kith.api.v1.Files.Shared:output_type -> kith.api.v1.SharedFilesResponse
+	16, // 19: kith.api.v1.Files.Open:output_type -> kith.api.v1.OpenOnceResponse
+	18, // 20: kith.api.v1.Files.Openable:output_type -> kith.api.v1.OpenableResponse
+	13, // [13:21] is the sub-list for method output_type
+	5,  // [5:13] is the sub-list for method input_type
 	5,  // [5:5] is the sub-list for extension type_name
 	5,  // [5:5] is the sub-list for extension extendee
 	0,  // [0:5] is the sub-list for field type_name
@@ -1353,7 +1443,7 @@ func file_kith_api_v1_files_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_kith_api_v1_files_proto_rawDesc), len(file_kith_api_v1_files_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   19,
+			NumMessages:   20,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

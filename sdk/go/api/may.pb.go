@@ -66,6 +66,8 @@ const (
 	// Connect to the user peer-to-peer, which reveals their IP address. Unless both users allow it, a call uses
 	// the server's relay.
 	PrivacyAction_CALL_DIRECTLY PrivacyAction = 16
+	// Find the user in the member directory, if the tenant has one.
+	PrivacyAction_FIND_BY_NAME PrivacyAction = 17
 )
 
 // Enum value maps for PrivacyAction.
@@ -88,6 +90,7 @@ var (
 		14: "SHOW_TO_ASSISTANT",
 		15: "CALL",
 		16: "CALL_DIRECTLY",
+		17: "FIND_BY_NAME",
 	}
 	PrivacyAction_value = map[string]int32{
 		"PRIVACY_ACTION_UNSPECIFIED": 0,
@@ -107,6 +110,7 @@ var (
 		"SHOW_TO_ASSISTANT":          14,
 		"CALL":                       15,
 		"CALL_DIRECTLY":              16,
+		"FIND_BY_NAME":               17,
 	}
 )
 
@@ -568,7 +572,7 @@ const file_kith_api_v1_may_proto_rawDesc = "" +
 	"\tlast_name\x18\x03 \x01(\tR\blastName\x12\x0e\n" +
 	"\x02at\x18\x04 \x01(\x03R\x02at\x12\x1a\n" +
 	"\bimported\x18\x05 \x01(\bR\bimported\x12\x1a\n" +
-	"\bnewcomer\x18\x06 \x01(\bR\bnewcomer*\xac\x02\n" +
+	"\bnewcomer\x18\x06 \x01(\bR\bnewcomer*\xbe\x02\n" +
 	"\rPrivacyAction\x12\x1e\n" +
 	"\x1aPRIVACY_ACTION_UNSPECIFIED\x10\x00\x12\x0f\n" +
 	"\vSEE_PROFILE\x10\x01\x12\x10\n" +
@@ -593,7 +597,8 @@ const file_kith_api_v1_may_proto_rawDesc = "" +
 	"\bSEE_LIVE\x10\r\x12\x15\n" +
 	"\x11SHOW_TO_ASSISTANT\x10\x0e\x12\b\n" +
 	"\x04CALL\x10\x0f\x12\x11\n" +
-	"\rCALL_DIRECTLY\x10\x10*j\n" +
+	"\rCALL_DIRECTLY\x10\x10\x12\x10\n" +
+	"\fFIND_BY_NAME\x10\x11*j\n" +
 	"\bAudience\x12\x18\n" +
 	"\x14AUDIENCE_UNSPECIFIED\x10\x00\x12\r\n" +
 	"\tEVERYBODY\x10\x01\x12\x0e\n" +

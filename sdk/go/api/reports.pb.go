@@ -46,8 +46,11 @@ type SendReportRequest struct {
 	// Also copies up to five earlier messages or comments that the caller can read.
 	IncludeEarlier bool `protobuf:"varint,9,opt,name=include_earlier,json=includeEarlier,proto3" json:"include_earlier,omitempty"`
 	// Up to five earlier messages, oldest first, followed by the reported message.
-	Decrypted     []*DecryptedMessage `protobuf:"bytes,10,rep,name=decrypted,proto3" json:"decrypted,omitempty"`
-	RoomMessage   *Content            `protobuf:"bytes,11,opt,name=room_message,json=roomMessage,proto3" json:"room_message,omitempty"`
+	Decrypted   []*DecryptedMessage `protobuf:"bytes,10,rep,name=decrypted,proto3" json:"decrypted,omitempty"`
+	RoomMessage *Content            `protobuf:"bytes,11,opt,name=room_message,json=roomMessage,proto3" json:"room_message,omitempty"`
+	// Screenshots or documents, as in OpenCaseRequest. Only staff see them, so a report with attachments always reaches
+	// staff.
+	Attachments   []string `protobuf:"bytes,12,rep,name=attachments,proto3" json:"attachments,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -155,6 +158,13 @@ func (x *SendReportRequest) GetDecrypted() []*DecryptedMessage {
 func (x *SendReportRequest) GetRoomMessage() *Content {
 	if x != nil {
 		return x.RoomMessage
+	}
+	return nil
+}
+
+func (x *SendReportRequest) GetAttachments() []string {
+	if x != nil {
+		return x.Attachments
 	}
 	return nil
 }
@@ -321,7 +331,7 @@ var File_kith_api_v1_reports_proto protoreflect.FileDescriptor
 
 const file_kith_api_v1_reports_proto_rawDesc = "" +
 	"\n" +
-	"\x19kith/api/v1/reports.proto\x12\vkith.api.v1\x1a\x1akith/api/v1/messages.proto\x1a\x17kith/api/v1/trust.proto\"\x98\x03\n" +
+	"\x19kith/api/v1/reports.proto\x12\vkith.api.v1\x1a\x1akith/api/v1/messages.proto\x1a\x17kith/api/v1/trust.proto\"\xba\x03\n" +
 	"\x11SendReportRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
@@ -335,7 +345,8 @@ const file_kith_api_v1_reports_proto_rawDesc = "" +
 	"\x0finclude_earlier\x18\t \x01(\bR\x0eincludeEarlier\x12;\n" +
 	"\tdecrypted\x18\n" +
 	" \x03(\v2\x1d.kith.api.v1.DecryptedMessageR\tdecrypted\x127\n" +
-	"\froom_message\x18\v \x01(\v2\x14.kith.api.v1.ContentR\vroomMessage\"\x14\n" +
+	"\froom_message\x18\v \x01(\v2\x14.kith.api.v1.ContentR\vroomMessage\x12 \n" +
+	"\vattachments\x18\f \x03(\tR\vattachments\"\x14\n" +
 	"\x12SendReportResponse\"|\n" +
 	"\x10DecryptedMessage\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x10\n" +

@@ -126,7 +126,9 @@ type AppealSanctionRequest struct {
 	SanctionId uint64                 `protobuf:"varint,1,opt,name=sanction_id,json=sanctionId,proto3" json:"sanction_id,omitempty"`
 	RequestId  string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// Why the decision is wrong, in up to 4,096 characters.
-	Text          string `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"`
+	Text string `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"`
+	// Screenshots or documents, as in OpenCaseRequest. Only staff see them, so staff decide an appeal with attachments.
+	Attachments   []string `protobuf:"bytes,4,rep,name=attachments,proto3" json:"attachments,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -180,6 +182,13 @@ func (x *AppealSanctionRequest) GetText() string {
 		return x.Text
 	}
 	return ""
+}
+
+func (x *AppealSanctionRequest) GetAttachments() []string {
+	if x != nil {
+		return x.Attachments
+	}
+	return nil
 }
 
 type AppealSanctionResponse struct {
@@ -538,13 +547,14 @@ const file_kith_api_v1_sanctions_proto_rawDesc = "" +
 	"\x06cursor\x18\x01 \x01(\tR\x06cursor\"d\n" +
 	"\x15ListSanctionsResponse\x123\n" +
 	"\tsanctions\x18\x01 \x03(\v2\x15.kith.api.v1.SanctionR\tsanctions\x12\x16\n" +
-	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"k\n" +
+	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"\x8d\x01\n" +
 	"\x15AppealSanctionRequest\x12\x1f\n" +
 	"\vsanction_id\x18\x01 \x01(\x04R\n" +
 	"sanctionId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x12\n" +
-	"\x04text\x18\x03 \x01(\tR\x04text\"H\n" +
+	"\x04text\x18\x03 \x01(\tR\x04text\x12 \n" +
+	"\vattachments\x18\x04 \x03(\tR\vattachments\"H\n" +
 	"\x16AppealSanctionResponse\x12\x17\n" +
 	"\acase_id\x18\x01 \x01(\x04R\x06caseId\x12\x15\n" +
 	"\x06due_at\x18\x02 \x01(\x03R\x05dueAt\"I\n" +

@@ -750,6 +750,11 @@ var DialogsSetDraft = Method[SetDraftRequest, SetDraftResponse]{MethodInfo{Name:
 // the flag; the client must do so.
 var DialogsMarkUnread = Method[MarkUnreadRequest, MarkUnreadResponse]{MethodInfo{Name: "Dialogs.MarkUnread"}}
 
+// MemberDirectorySearch returns the users whose names match, oldest account first. It omits suspended users, users on either
+// side of a block, and minors whom the caller could not find by username. It fails with
+// `member_directory_disabled` if the directory is off, and with `account_limited` if the caller is limited.
+var MemberDirectorySearch = Method[SearchMemberDirectoryRequest, SearchMemberDirectoryResponse]{MethodInfo{Name: "MemberDirectory.Search", Query: true}}
+
 // DirectsOpen returns the caller's direct conversation with another user, creating it if needed.
 //
 // The recipient's privacy rules determine the result. If the caller may message them, the conversation
@@ -779,6 +784,24 @@ var DirectsDecline = Method[DeclineDirectRequest, DeclineDirectResponse]{MethodI
 // Either user can call it if `clear_direct` in Messages.Limits is true; otherwise it fails with
 // `clear_history_disabled`. A conversation with an assistant can always be cleared.
 var DirectsClear = Method[ClearDirectRequest, ClearDirectResponse]{MethodInfo{Name: "Directs.Clear"}}
+
+// PersonalLinksGet returns the caller's link.
+var PersonalLinksGet = Method[GetPersonalLinkRequest, GetPersonalLinkResponse]{MethodInfo{Name: "PersonalLinks.Get", Query: true}}
+
+// PersonalLinksCreate returns the caller's link, and creates it if there is none. To replace a link, call Revoke first.
+var PersonalLinksCreate = Method[CreatePersonalLinkRequest, CreatePersonalLinkResponse]{MethodInfo{Name: "PersonalLinks.Create"}}
+
+// PersonalLinksRevoke permanently invalidates the caller's link, if there is one. Existing conversations stay open.
+var PersonalLinksRevoke = Method[RevokePersonalLinkRequest, RevokePersonalLinkResponse]{MethodInfo{Name: "PersonalLinks.Revoke"}}
+
+// PersonalLinksResolve returns the owner of a link. It fails with `personal_link_invalid` if the link does not work.
+var PersonalLinksResolve = Method[ResolvePersonalLinkRequest, ResolvePersonalLinkResponse]{MethodInfo{Name: "PersonalLinks.Resolve", Query: true}}
+
+// InvitePreviewsGet returns the name and photo of the user or conversation that an invite link leads to. It needs no token,
+// and is rate-limited per IP address. It fails with `invite_not_found` if the link does not work.
+//
+// HTTP only. Requires no token.
+var InvitePreviewsGet = Method[GetInvitePreviewRequest, GetInvitePreviewResponse]{MethodInfo{Name: "InvitePreviews.Get", HTTPOnly: true, Open: true, Query: true}}
 
 // NoticesList returns the caller's notices, newest first. The server keeps up to 100, each for `activity_ttl`.
 var NoticesList = Method[ActivityRequest, ActivityResponse]{MethodInfo{Name: "Notices.List", Query: true}}
@@ -938,6 +961,10 @@ var FeedList = Method[ListFeedRequest, ListFeedResponse]{MethodInfo{Name: "Feed.
 // `file_quota_bytes`, and with `too_many_uploads` above `max_uploads`.
 var FilesBegin = Method[BeginFileRequest, BeginFileResponse]{MethodInfo{Name: "Files.Begin"}}
 
+// FilesBeginAttachment is like Begin, for a file of up to 10 MiB to attach to a report, an appeal or a request. Users
+// can call it and upload the file even while they are suspended.
+var FilesBeginAttachment = Method[BeginAttachmentRequest, BeginFileResponse]{MethodInfo{Name: "Files.BeginAttachment", Always: true}}
+
 // FilesList returns a page of the caller's files, newest first, along with the caller's storage usage and
 // limits.
 var FilesList = Method[ListFilesRequest, ListFilesResponse]{MethodInfo{Name: "Files.List", Query: true}}
@@ -1069,7 +1096,9 @@ var GroupsList = Method[ListGroupsRequest, ListGroupsResponse]{MethodInfo{Name: 
 // preview if they can join or request to join, and `conversation_not_found` otherwise.
 var GroupsGet = Method[GetGroupRequest, GetGroupResponse]{MethodInfo{Name: "Groups.Get", Query: true}}
 
-// GroupsMembers returns a page of a conversation's members. The caller must be a member.
+// GroupsMembers returns a page of a conversation's members. The caller must be a member. Where strangers can
+// meet, as in a tribe or a public group, it omits the minors whom the caller could not find by username, unless the
+// caller is a moderator. A page can therefore be short or empty.
 var GroupsMembers = Method[GroupMembersRequest, GroupMembersResponse]{MethodInfo{Name: "Groups.Members", Query: true}}
 
 // GroupsActivity lists the changes that clients show between messages, such as joins and renames, newest
@@ -1830,11 +1859,11 @@ var SearchMessages = Method[SearchMessagesRequest, SearchMessagesResponse]{Metho
 var SearchWithin = Method[SearchWithinRequest, SearchMessagesResponse]{MethodInfo{Name: "Search.Within", Query: true}}
 
 // SearchNames searches the caller's contacts, friends, direct chats, groups, channels and tribes by name. Any
-// other user is found only by exact username.
+// other user is found only by exact username, or with MemberDirectory.Search.
 var SearchNames = Method[SearchNamesRequest, SearchNamesResponse]{MethodInfo{Name: "Search.Names", Query: true}}
 
-// SearchMembers searches the members of a group, channel or tribe by name. The caller must be allowed to list
-// the members.
+// SearchMembers searches the members of a group, channel or tribe by name. It finds only members whom
+// Groups.Members lists for the caller.
 var SearchMembers = Method[SearchMembersRequest, SearchMembersResponse]{MethodInfo{Name: "Search.Members", Query: true}}
 
 // SearchFrequent returns the users and groups that the caller messages most. Recent messages count more: a
@@ -2325,6 +2354,7 @@ var methods = []*MethodInfo{
 	&FavouritesSet.MethodInfo,
 	&FeedList.MethodInfo,
 	&FilesBegin.MethodInfo,
+	&FilesBeginAttachment.MethodInfo,
 	&FilesDelete.MethodInfo,
 	&FilesLink.MethodInfo,
 	&FilesList.MethodInfo,
@@ -2402,6 +2432,7 @@ var methods = []*MethodInfo{
 	&InterestsGet.MethodInfo,
 	&InterestsPause.MethodInfo,
 	&InterestsSet.MethodInfo,
+	&InvitePreviewsGet.MethodInfo,
 	&KeysClaim.MethodInfo,
 	&KeysGet.MethodInfo,
 	&KeysPublish.MethodInfo,
@@ -2429,6 +2460,7 @@ var methods = []*MethodInfo{
 	&MeetupsMine.MethodInfo,
 	&MeetupsMove.MethodInfo,
 	&MeetupsRemoveAttendee.MethodInfo,
+	&MemberDirectorySearch.MethodInfo,
 	&MessagesClearHistory.MethodInfo,
 	&MessagesDelete.MethodInfo,
 	&MessagesEdit.MethodInfo,
@@ -2472,6 +2504,10 @@ var methods = []*MethodInfo{
 	&PaymentsSetProvider.MethodInfo,
 	&PeopleGet.MethodInfo,
 	&PeoplePreview.MethodInfo,
+	&PersonalLinksCreate.MethodInfo,
+	&PersonalLinksGet.MethodInfo,
+	&PersonalLinksResolve.MethodInfo,
+	&PersonalLinksRevoke.MethodInfo,
 	&PinsList.MethodInfo,
 	&PinsPin.MethodInfo,
 	&PinsUnpin.MethodInfo,

@@ -1217,9 +1217,12 @@ type CaseEntry struct {
 	Text      string      `protobuf:"bytes,7,opt,name=text,proto3" json:"text,omitempty"`
 	Reason    Case_Reason `protobuf:"varint,8,opt,name=reason,proto3,enum=kith.api.v1.Case_Reason" json:"reason,omitempty"`
 	// In the first entry of an appeal, the appealed sanction.
-	Sanction      *Sanction     `protobuf:"bytes,35,opt,name=sanction,proto3" json:"sanction,omitempty"`
-	Evidence      *Evidence     `protobuf:"bytes,9,opt,name=evidence,proto3" json:"evidence,omitempty"`
-	Decision      *CaseDecision `protobuf:"bytes,10,opt,name=decision,proto3" json:"decision,omitempty"`
+	Sanction *Sanction     `protobuf:"bytes,35,opt,name=sanction,proto3" json:"sanction,omitempty"`
+	Evidence *Evidence     `protobuf:"bytes,9,opt,name=evidence,proto3" json:"evidence,omitempty"`
+	Decision *CaseDecision `protobuf:"bytes,10,opt,name=decision,proto3" json:"decision,omitempty"`
+	// The images and documents that the party attached. To download them, pass `case_id`. A tribe's moderators do not
+	// receive them.
+	Attachments   []*Content `protobuf:"bytes,11,rep,name=attachments,proto3" json:"attachments,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1327,6 +1330,13 @@ func (x *CaseEntry) GetEvidence() *Evidence {
 func (x *CaseEntry) GetDecision() *CaseDecision {
 	if x != nil {
 		return x.Decision
+	}
+	return nil
+}
+
+func (x *CaseEntry) GetAttachments() []*Content {
+	if x != nil {
+		return x.Attachments
 	}
 	return nil
 }
@@ -1841,7 +1851,7 @@ const file_kith_api_v1_trust_proto_rawDesc = "" +
 	"\x06ACTIVE\x10\x01\x12\t\n" +
 	"\x05ENDED\x10\x02\x12\n" +
 	"\n" +
-	"\x06LIFTED\x10\x03\"\xad\x04\n" +
+	"\x06LIFTED\x10\x03\"\xe5\x04\n" +
 	"\tCaseEntry\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12/\n" +
 	"\x04type\x18\x02 \x01(\x0e2\x1b.kith.api.v1.CaseEntry.TypeR\x04type\x12\x0e\n" +
@@ -1855,7 +1865,8 @@ const file_kith_api_v1_trust_proto_rawDesc = "" +
 	"\bsanction\x18# \x01(\v2\x15.kith.api.v1.SanctionR\bsanction\x121\n" +
 	"\bevidence\x18\t \x01(\v2\x15.kith.api.v1.EvidenceR\bevidence\x125\n" +
 	"\bdecision\x18\n" +
-	" \x01(\v2\x19.kith.api.v1.CaseDecisionR\bdecision\"\x9c\x01\n" +
+	" \x01(\v2\x19.kith.api.v1.CaseDecisionR\bdecision\x126\n" +
+	"\vattachments\x18\v \x03(\v2\x14.kith.api.v1.ContentR\vattachments\"\x9c\x01\n" +
 	"\x04Type\x12\x14\n" +
 	"\x10TYPE_UNSPECIFIED\x10\x00\x12\v\n" +
 	"\aMESSAGE\x10\x01\x12\t\n" +
@@ -2003,22 +2014,23 @@ var file_kith_api_v1_trust_proto_depIdxs = []int32{
 	11, // 18: kith.api.v1.CaseEntry.sanction:type_name -> kith.api.v1.Sanction
 	13, // 19: kith.api.v1.CaseEntry.evidence:type_name -> kith.api.v1.Evidence
 	14, // 20: kith.api.v1.CaseEntry.decision:type_name -> kith.api.v1.CaseDecision
-	20, // 21: kith.api.v1.Evidence.content:type_name -> kith.api.v1.Content
-	7,  // 22: kith.api.v1.CaseDecision.outcome:type_name -> kith.api.v1.CaseDecision.Outcome
-	21, // 23: kith.api.v1.CaseDecision.incident:type_name -> kith.api.v1.IncidentNotice
-	22, // 24: kith.api.v1.CaseDecision.correction:type_name -> kith.api.v1.ProfileCorrection
-	23, // 25: kith.api.v1.CaseDecision.scope:type_name -> kith.api.v1.HoldScope
-	4,  // 26: kith.api.v1.CaseDecision.sanction:type_name -> kith.api.v1.Sanction.Kind
-	2,  // 27: kith.api.v1.CaseDecision.rule:type_name -> kith.api.v1.Case.Reason
-	0,  // 28: kith.api.v1.CaseQueued.kind:type_name -> kith.api.v1.Case.Kind
-	17, // 29: kith.api.v1.CaseQueued.queue:type_name -> kith.api.v1.StaffMember.Role
-	17, // 30: kith.api.v1.CaseDeadlineAlert.queue:type_name -> kith.api.v1.StaffMember.Role
-	8,  // 31: kith.api.v1.CaseDeadlineAlert.level:type_name -> kith.api.v1.CaseDeadlineAlert.Level
-	32, // [32:32] is the sub-list for method output_type
-	32, // [32:32] is the sub-list for method input_type
-	32, // [32:32] is the sub-list for extension type_name
-	32, // [32:32] is the sub-list for extension extendee
-	0,  // [0:32] is the sub-list for field type_name
+	20, // 21: kith.api.v1.CaseEntry.attachments:type_name -> kith.api.v1.Content
+	20, // 22: kith.api.v1.Evidence.content:type_name -> kith.api.v1.Content
+	7,  // 23: kith.api.v1.CaseDecision.outcome:type_name -> kith.api.v1.CaseDecision.Outcome
+	21, // 24: kith.api.v1.CaseDecision.incident:type_name -> kith.api.v1.IncidentNotice
+	22, // 25: kith.api.v1.CaseDecision.correction:type_name -> kith.api.v1.ProfileCorrection
+	23, // 26: kith.api.v1.CaseDecision.scope:type_name -> kith.api.v1.HoldScope
+	4,  // 27: kith.api.v1.CaseDecision.sanction:type_name -> kith.api.v1.Sanction.Kind
+	2,  // 28: kith.api.v1.CaseDecision.rule:type_name -> kith.api.v1.Case.Reason
+	0,  // 29: kith.api.v1.CaseQueued.kind:type_name -> kith.api.v1.Case.Kind
+	17, // 30: kith.api.v1.CaseQueued.queue:type_name -> kith.api.v1.StaffMember.Role
+	17, // 31: kith.api.v1.CaseDeadlineAlert.queue:type_name -> kith.api.v1.StaffMember.Role
+	8,  // 32: kith.api.v1.CaseDeadlineAlert.level:type_name -> kith.api.v1.CaseDeadlineAlert.Level
+	33, // [33:33] is the sub-list for method output_type
+	33, // [33:33] is the sub-list for method input_type
+	33, // [33:33] is the sub-list for extension type_name
+	33, // [33:33] is the sub-list for extension extendee
+	0,  // [0:33] is the sub-list for field type_name
 }
 
 func init() { file_kith_api_v1_trust_proto_init() }

@@ -38,6 +38,7 @@ export const httpMethods: Record<string, boolean | undefined> = {
   'Calls.Servers': true,
   'Diagnostics.Report': true,
   'Marks.Set': true,
+  'InvitePreviews.Get': false,
   'Files.Link': true,
   'EncryptedFiles.Begin': true,
   'EncryptedFiles.Delete': true,

@@ -718,6 +718,12 @@ export interface Methods {
    */
   'Dialogs.MarkUnread': [MarkUnreadRequest, MarkUnreadResponse];
   /**
+   * Search returns the users whose names match, oldest account first. It omits suspended users, users on either
+   * side of a block, and minors whom the caller could not find by username. It fails with
+   * `member_directory_disabled` if the directory is off, and with `account_limited` if the caller is limited.
+   */
+  'MemberDirectory.Search': [SearchMemberDirectoryRequest, SearchMemberDirectoryResponse];
+  /**
    * Open returns the caller's direct conversation with another user, creating it if needed.
    *
    * The recipient's privacy rules determine the result. If the caller may message them, the conversation
@@ -751,6 +757,19 @@ export interface Methods {
    * `clear_history_disabled`. A conversation with an assistant can always be cleared.
    */
   'Directs.Clear': [ClearDirectRequest, ClearDirectResponse];
+  /** Get returns the caller's link. */
+  'PersonalLinks.Get': [GetPersonalLinkRequest, GetPersonalLinkResponse];
+  /** Create returns the caller's link, and creates it if there is none. To replace a link, call Revoke first. */
+  'PersonalLinks.Create': [CreatePersonalLinkRequest, CreatePersonalLinkResponse];
+  /** Revoke permanently invalidates the caller's link, if there is one. Existing conversations stay open. */
+  'PersonalLinks.Revoke': [RevokePersonalLinkRequest, RevokePersonalLinkResponse];
+  /** Resolve returns the owner of a link. It fails with `personal_link_invalid` if the link does not work. */
+  'PersonalLinks.Resolve': [ResolvePersonalLinkRequest, ResolvePersonalLinkResponse];
+  /**
+   * Get returns the name and photo of the user or conversation that an invite link leads to. It needs no token,
+   * and is rate-limited per IP address. It fails with `invite_not_found` if the link does not work.
+   */
+  'InvitePreviews.Get': [GetInvitePreviewRequest, GetInvitePreviewResponse];
   /** List returns the caller's notices, newest first. The server keeps up to 100, each for `activity_ttl`. */
   'Notices.List': [ActivityRequest, ActivityResponse];
   /** MarkSeen marks the caller's notices as read. */
@@ -927,6 +946,11 @@ export interface Methods {
    */
   'Files.Begin': [BeginFileRequest, BeginFileResponse];
   /**
+   * BeginAttachment is like Begin, for a file of up to 10 MiB to attach to a report, an appeal or a request. Users
+   * can call it and upload the file even while they are suspended.
+   */
+  'Files.BeginAttachment': [BeginAttachmentRequest, BeginFileResponse];
+  /**
    * List returns a page of the caller's files, newest first, along with the caller's storage usage and
    * limits.
    */
@@ -1054,7 +1078,11 @@ export interface Methods {
    * preview if they can join or request to join, and `conversation_not_found` otherwise.
    */
   'Groups.Get': [GetGroupRequest, GetGroupResponse];
-  /** Members returns a page of a conversation's members. The caller must be a member. */
+  /**
+   * Members returns a page of a conversation's members. The caller must be a member. Where strangers can
+   * meet, as in a tribe or a public group, it omits the minors whom the caller could not find by username, unless the
+   * caller is a moderator. A page can therefore be short or empty.
+   */
   'Groups.Members': [GroupMembersRequest, GroupMembersResponse];
   /**
    * Activity lists the changes that clients show between messages, such as joins and renames, newest
@@ -1869,12 +1897,12 @@ export interface Methods {
   'Search.Within': [SearchWithinRequest, SearchMessagesResponse];
   /**
    * Names searches the caller's contacts, friends, direct chats, groups, channels and tribes by name. Any
-   * other user is found only by exact username.
+   * other user is found only by exact username, or with MemberDirectory.Search.
    */
   'Search.Names': [SearchNamesRequest, SearchNamesResponse];
   /**
-   * Members searches the members of a group, channel or tribe by name. The caller must be allowed to list
-   * the members.
+   * Members searches the members of a group, channel or tribe by name. It finds only members whom
+   * Groups.Members lists for the caller.
    */
   'Search.Members': [SearchMembersRequest, SearchMembersResponse];
   /**
@@ -2260,6 +2288,10 @@ export type Query =
   | 'Receipts.Sharing'
   | 'Dialogs.List'
   | 'Dialogs.Sync'
+  | 'MemberDirectory.Search'
+  | 'PersonalLinks.Get'
+  | 'PersonalLinks.Resolve'
+  | 'InvitePreviews.Get'
   | 'Notices.List'
   | 'Notices.ListPeople'
   | 'Meetups.Get'
@@ -5465,6 +5497,11 @@ export interface CaseEntry {
   sanction?: Sanction;
   evidence?: Evidence;
   decision?: CaseDecision;
+  /**
+   * The images and documents that the party attached. To download them, pass `case_id`. A tribe's moderators do not
+   * receive them.
+   */
+  attachments?: Content[];
 }
 
 /**
@@ -6378,6 +6415,11 @@ export interface OpenCaseRequest {
   user_id?: string;
   /** For LEGAL: the order's deadline, in Unix milliseconds. */
   due_at?: number;
+  /**
+   * For the caller's own request: the refs of up to 5 screenshots or documents from Files.BeginAttachment. A
+   * requester can attach 20 files to a case (`too_many_case_attachments`). They are deleted with their entry.
+   */
+  attachments?: string[];
 }
 
 export interface OpenCaseResponse {
@@ -6393,6 +6435,8 @@ export interface ReplyToCaseRequest {
   text?: string;
   /** For reviewers: hides the text from the requester. Implied in a case without a requester. */
   note?: boolean;
+  /** For the requester: as in OpenCaseRequest. */
+  attachments?: string[];
 }
 
 export type ReplyToCaseResponse = Record<string, never>;
@@ -6989,7 +7033,9 @@ export type PrivacyAction =
    * Connect to the user peer-to-peer, which reveals their IP address. Unless both users allow it, a call uses
    * the server's relay.
    */
-  | 'CALL_DIRECTLY';
+  | 'CALL_DIRECTLY'
+  /** Find the user in the member directory, if the tenant has one. */
+  | 'FIND_BY_NAME';
 
 /**
  * An Audience is the set of users that a privacy rule allows. Each audience includes the ones listed after
@@ -7879,6 +7925,20 @@ export interface Mentioned {
   seq?: number;
 }
 
+export interface SearchMemberDirectoryRequest {
+  /** Each word must be a prefix of a word in the name. Omit it to list all users. */
+  words?: string;
+  /** The cursor from the previous page. Omit it for the first page. */
+  cursor?: string;
+}
+
+export interface SearchMemberDirectoryResponse {
+  /** Up to 50 users. */
+  people?: PersonItem[];
+  /** Empty on the last page. Each page scans about 1,000 accounts and may have no matches. */
+  cursor?: string;
+}
+
 export interface OpenDirectRequest {
   /** The user to chat with. */
   user_id: string;
@@ -7888,6 +7948,11 @@ export interface OpenDirectRequest {
    * users who share one.
    */
   conversation_id?: number;
+  /**
+   * Optional. The token of the user's invite link, which opens the conversation as if they had accepted it. See
+   * PersonalLinks. If the link does not work, the call fails with `personal_link_invalid`.
+   */
+  link?: string;
 }
 
 export interface OpenDirectResponse {
@@ -7923,6 +7988,62 @@ export interface ClearDirectResponse {
 /** DirectOpened is sent to the members of a direct conversation when it is created, as its first event. */
 export interface DirectOpened {
   user_ids?: string[];
+}
+
+export type GetPersonalLinkRequest = Record<string, never>;
+
+export interface GetPersonalLinkResponse {
+  /** Empty if the caller has no link. */
+  token?: string;
+  /** As in ResolvePersonalLinkResponse. */
+  opens_chat?: boolean;
+}
+
+export interface CreatePersonalLinkRequest {
+  request_id?: string;
+}
+
+export interface CreatePersonalLinkResponse {
+  token?: string;
+}
+
+export interface RevokePersonalLinkRequest {
+  request_id?: string;
+}
+
+export type RevokePersonalLinkResponse = Record<string, never>;
+
+export interface ResolvePersonalLinkRequest {
+  /** The link's token. */
+  link?: string;
+}
+
+export interface ResolvePersonalLinkResponse {
+  user_id?: string;
+  /**
+   * False if the owner accepts no messages through the link. Show their profile instead of a chat. Blocks do not
+   * affect this field.
+   */
+  opens_chat?: boolean;
+}
+
+export interface GetInvitePreviewRequest {
+  /** The link's token. */
+  link?: string;
+  /** The conversation of a link from Groups.CreateLink. Omit it for a personal link. */
+  conversation_id?: number;
+  /** Optional if the host name identifies the tenant. */
+  tenant?: string;
+}
+
+export interface GetInvitePreviewResponse {
+  /** DIRECT for a personal link. */
+  type?: ConversationType;
+  /** Empty if it is hidden from signed-out visitors, as a minor's name is. */
+  name?: string;
+  /** A thumbnail of at most 320 pixels per side. Empty if there is none, or it is hidden. */
+  photo?: string;
+  photo_mime?: string;
 }
 
 export type ActivityRequest = Record<string, never>;
@@ -8710,6 +8831,14 @@ export interface BeginFileRequest {
   original?: boolean;
 }
 
+/** BeginAttachmentRequest has the fields of BeginFileRequest. */
+export interface BeginAttachmentRequest {
+  request_id?: string;
+  bytes?: number;
+  name?: string;
+  mime?: string;
+}
+
 export interface BeginFileResponse {
   ref?: string;
   /** The deadline for completing the upload and using the file, in Unix milliseconds. */
@@ -8754,7 +8883,8 @@ export type DeleteFileResponse = Record<string, never>;
  * - `conversation_id` and `seq` for a message attachment
  * - `user_id` for a user's avatar, or an image in their friend verification questions
  * - only `conversation_id` for a group's or channel's photo, or a tribe's cover
- * - `case_id` for a file in a case's evidence
+ * - `case_id` for a file in a case's evidence or attachments
+ * - `link`, and for a conversation also `conversation_id`, for the photo in an invite link's preview
  * - nothing else for the caller's own file or a sticker in a pack
  */
 export interface FilePlace {
@@ -8764,6 +8894,8 @@ export interface FilePlace {
   seq?: number;
   user_id?: string;
   case_id?: number;
+  /** An invite link's token. */
+  link?: string;
 }
 
 export interface LinkFileRequest {
@@ -11735,6 +11867,11 @@ export interface SendReportRequest {
   /** Up to five earlier messages, oldest first, followed by the reported message. */
   decrypted?: DecryptedMessage[];
   room_message?: Content;
+  /**
+   * Screenshots or documents, as in OpenCaseRequest. Only staff see them, so a report with attachments always reaches
+   * staff.
+   */
+  attachments?: string[];
 }
 
 export type SendReportResponse = Record<string, never>;
@@ -12029,6 +12166,8 @@ export interface AppealSanctionRequest {
   request_id?: string;
   /** Why the decision is wrong, in up to 4,096 characters. */
   text?: string;
+  /** Screenshots or documents, as in OpenCaseRequest. Only staff see them, so staff decide an appeal with attachments. */
+  attachments?: string[];
 }
 
 export interface AppealSanctionResponse {

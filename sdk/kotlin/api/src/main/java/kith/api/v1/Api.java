@@ -991,6 +991,16 @@ public final class Api {
     }
   }
 
+  /** MemberDirectory lets the users of a tenant with `member_directory` find each other by name. A user opts out with the FIND_BY_NAME privacy rule, which Privacy.Get lists only if the directory is on. */
+  public static final class MemberDirectory {
+    private MemberDirectory() {}
+
+    /** MemberDirectory.Search returns the users whose names match, oldest account first. It omits suspended users, users on either side of a block, and minors whom the caller could not find by username. It fails with `member_directory_disabled` if the directory is off, and with `account_limited` if the caller is limited. */
+    public static Method<SearchMemberDirectoryRequest, SearchMemberDirectoryResponse> search() {
+      return new Method<>("MemberDirectory.Search", SearchMemberDirectoryRequest.getDefaultInstance(), SearchMemberDirectoryResponse.getDefaultInstance(), Method.Query, 0, 0);
+    }
+  }
+
   /** Directs manages one-to-one conversations. Each pair of users has at most one. Each user's side of the conversation is open, a pending message request, or closed, and is hidden from the other user. See Side and `side` in DialogItem. */
   public static final class Directs {
     private Directs() {}
@@ -1013,6 +1023,41 @@ public final class Api {
     /** Directs.Clear deletes the history of a direct conversation for both users, and sends MessagesExpired to their devices. Forwarded copies are revoked, and concurrently sent messages are kept. A peer who has blocked the caller keeps their history but cannot forward it; the caller cannot detect this. <p>Either user can call it if `clear_direct` in Messages.Limits is true; otherwise it fails with `clear_history_disabled`. A conversation with an assistant can always be cleared. */
     public static Method<ClearDirectRequest, ClearDirectResponse> clear() {
       return new Method<>("Directs.Clear", ClearDirectRequest.getDefaultInstance(), ClearDirectResponse.getDefaultInstance(), 0, 1, 2);
+    }
+  }
+
+  /** PersonalLinks manages a user's invite link. Anyone who has its token can open a direct conversation with the user without a message request: call Resolve, and then Directs.Open with `link`. <p>A link does not override blocks, privacy exceptions, the SEND_MESSAGE audience NOBODY, or the rules for minors. It does not work while its owner is limited or suspended. */
+  public static final class PersonalLinks {
+    private PersonalLinks() {}
+
+    /** PersonalLinks.Get returns the caller's link. */
+    public static Method<GetPersonalLinkRequest, GetPersonalLinkResponse> get() {
+      return new Method<>("PersonalLinks.Get", GetPersonalLinkRequest.getDefaultInstance(), GetPersonalLinkResponse.getDefaultInstance(), Method.Query, 0, 0);
+    }
+
+    /** PersonalLinks.Create returns the caller's link, and creates it if there is none. To replace a link, call Revoke first. */
+    public static Method<CreatePersonalLinkRequest, CreatePersonalLinkResponse> create() {
+      return new Method<>("PersonalLinks.Create", CreatePersonalLinkRequest.getDefaultInstance(), CreatePersonalLinkResponse.getDefaultInstance(), 0, 1, 0);
+    }
+
+    /** PersonalLinks.Revoke permanently invalidates the caller's link, if there is one. Existing conversations stay open. */
+    public static Method<RevokePersonalLinkRequest, RevokePersonalLinkResponse> revoke() {
+      return new Method<>("PersonalLinks.Revoke", RevokePersonalLinkRequest.getDefaultInstance(), RevokePersonalLinkResponse.getDefaultInstance(), 0, 1, 0);
+    }
+
+    /** PersonalLinks.Resolve returns the owner of a link. It fails with `personal_link_invalid` if the link does not work. */
+    public static Method<ResolvePersonalLinkRequest, ResolvePersonalLinkResponse> resolve() {
+      return new Method<>("PersonalLinks.Resolve", ResolvePersonalLinkRequest.getDefaultInstance(), ResolvePersonalLinkResponse.getDefaultInstance(), Method.Query, 0, 0);
+    }
+  }
+
+  /** InvitePreviews describes invite links to visitors who have not signed in. */
+  public static final class InvitePreviews {
+    private InvitePreviews() {}
+
+    /** InvitePreviews.Get returns the name and photo of the user or conversation that an invite link leads to. It needs no token, and is rate-limited per IP address. It fails with `invite_not_found` if the link does not work. <p>HTTP only. Requires no token. */
+    public static Method<GetInvitePreviewRequest, GetInvitePreviewResponse> get() {
+      return new Method<>("InvitePreviews.Get", GetInvitePreviewRequest.getDefaultInstance(), GetInvitePreviewResponse.getDefaultInstance(), Method.HTTPOnly | Method.Open | Method.Query, 0, 2);
     }
   }
 
@@ -1220,6 +1265,11 @@ public final class Api {
       return new Method<>("Files.Begin", BeginFileRequest.getDefaultInstance(), BeginFileResponse.getDefaultInstance(), 0, 1, 0);
     }
 
+    /** Files.BeginAttachment is like Begin, for a file of up to 10 MiB to attach to a report, an appeal or a request. Users can call it and upload the file even while they are suspended. */
+    public static Method<BeginAttachmentRequest, BeginFileResponse> beginAttachment() {
+      return new Method<>("Files.BeginAttachment", BeginAttachmentRequest.getDefaultInstance(), BeginFileResponse.getDefaultInstance(), Method.Always, 1, 0);
+    }
+
     /** Files.List returns a page of the caller's files, newest first, along with the caller's storage usage and limits. */
     public static Method<ListFilesRequest, ListFilesResponse> list() {
       return new Method<>("Files.List", ListFilesRequest.getDefaultInstance(), ListFilesResponse.getDefaultInstance(), Method.Query, 0, 0);
@@ -1385,7 +1435,7 @@ public final class Api {
       return new Method<>("Groups.Get", GetGroupRequest.getDefaultInstance(), GetGroupResponse.getDefaultInstance(), Method.Query, 0, 1);
     }
 
-    /** Groups.Members returns a page of a conversation's members. The caller must be a member. */
+    /** Groups.Members returns a page of a conversation's members. The caller must be a member. Where strangers can meet, as in a tribe or a public group, it omits the minors whom the caller could not find by username, unless the caller is a moderator. A page can therefore be short or empty. */
     public static Method<GroupMembersRequest, GroupMembersResponse> members() {
       return new Method<>("Groups.Members", GroupMembersRequest.getDefaultInstance(), GroupMembersResponse.getDefaultInstance(), Method.Query, 0, 1);
     }
@@ -2295,12 +2345,12 @@ public final class Api {
       return new Method<>("Search.Within", SearchWithinRequest.getDefaultInstance(), SearchMessagesResponse.getDefaultInstance(), Method.Query, 0, 1);
     }
 
-    /** Search.Names searches the caller's contacts, friends, direct chats, groups, channels and tribes by name. Any other user is found only by exact username. */
+    /** Search.Names searches the caller's contacts, friends, direct chats, groups, channels and tribes by name. Any other user is found only by exact username, or with MemberDirectory.Search. */
     public static Method<SearchNamesRequest, SearchNamesResponse> names() {
       return new Method<>("Search.Names", SearchNamesRequest.getDefaultInstance(), SearchNamesResponse.getDefaultInstance(), Method.Query, 0, 0);
     }
 
-    /** Search.Members searches the members of a group, channel or tribe by name. The caller must be allowed to list the members. */
+    /** Search.Members searches the members of a group, channel or tribe by name. It finds only members whom Groups.Members lists for the caller. */
     public static Method<SearchMembersRequest, SearchMembersResponse> members() {
       return new Method<>("Search.Members", SearchMembersRequest.getDefaultInstance(), SearchMembersResponse.getDefaultInstance(), Method.Query, 0, 1);
     }

@@ -1,0 +1,15 @@
+package conversation
+
+import (
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// InviteSummaryRequest returns the query for the pb.InviteSummary of an invite link. conversationID is 0 for a personal
+// link.
+func InviteSummaryRequest(conversationID uint64, token string) entity.Message {
+	if conversationID == 0 {
+		return &pb.PreviewPersonalLinkRequest{Link: token}
+	}
+	return &pb.PreviewInviteLinkRequest{ConversationId: conversationID, Link: token}
+}
