@@ -15,6 +15,7 @@ import { startEncryption } from './encryption/start.ts';
 import { ignoreImeKeys } from './ui/ime.ts';
 import { handleShortcut } from './shortcuts.ts';
 import { Chats } from './dialogs/list.tsx';
+import { invitations } from './groups/invitations.ts';
 import { ownShares } from './location/state.ts';
 import { PersonAvatar } from './ui/avatar.tsx';
 import { listenForLongPress } from './ui/long-press.ts';
@@ -63,7 +64,7 @@ function App() {
       ) : null}
       {reminderDue.value && <Lazy load={() => import('./catchup/reminders.tsx')} what="ReminderBanner" quiet />}
       <div
-        class={`frame ${at.at === 'settings' ? 'settings' : near ? 'wide' : at.at === 'ask' ? 'wide enquiry' : at.at === 'tribes' ? 'tribes' : 'chat'}${at.at === 'chat' || at.at === 'public' || ('page' in at && at.page) || ('who' in at && at.who) ? ' deep' : ''}`}
+        class={`frame ${at.at === 'settings' ? 'settings' : near ? 'wide' : at.at === 'ask' ? 'wide enquiry' : at.at === 'tribes' ? 'tribes' : 'chat'}${at.at === 'chat' || at.at === 'public' || at.at === 'invite' || ('page' in at && at.page) || ('who' in at && at.who) ? ' deep' : ''}`}
         key={language.value}
       >
         <NavRail />
@@ -104,6 +105,7 @@ function App() {
 function NavRail() {
   const at = 'tribe' in route.value ? 'tribes' : route.value.at;
   const asked = incomingFriendRequests().length + followRequests.value.length + unreadPersonNotices.value;
+  const waiting = unread.value + invitations.value.length;
   const here = (is: boolean) => (is ? 'page' : undefined);
   return (
     <nav class="rail" aria-label="Kith">
@@ -113,9 +115,9 @@ function NavRail() {
       <a class="go" href="#/" aria-current={here(at === 'chats' || at === 'chat' || at === 'public')}>
         <Icon name="chats" />
         <span>{t.chats}</span>
-        {unread.value > 0 && (
+        {waiting > 0 && (
           <span class="badge">
-            {formatNumber(unread.value)}
+            {formatNumber(waiting)}
             <span class="sr"> {t.unreadWord}</span>
           </span>
         )}
@@ -181,6 +183,8 @@ function NavRail() {
 function Chat() {
   const at = route.value;
   if (at.at === 'public') return <Lazy load={() => import('./public/directory.tsx')} what="PublicRoute" props={at} />;
+  if (at.at === 'invite')
+    return <Lazy key={at.link} load={() => import('./start/invite.tsx')} what="InviteScreen" props={at} />;
   if (at.at === 'chat' && at.room)
     return <Lazy load={() => import('./rooms/room.tsx')} what="Room" props={{ conversation: at.conversation }} />;
   const dialog = at.at === 'chat' && dialogs.value.get(at.conversation);

@@ -14,6 +14,7 @@ export type Route =
       link?: string;
     }
   | { at: 'public'; username: string; start?: string } // Without a username, the list of public chats.
+  | { at: 'invite'; link: string } // A personal invite link.
   | { at: 'tribes'; path: string[] } // See tribes/tribes.tsx.
   | { at: 'nearby'; places?: boolean }
   | { at: 'people'; who: string; activity?: boolean }
@@ -37,6 +38,7 @@ const read = (): Route => {
   if (at === 't' && conversation && b === 'reports') return { at: 'staff', page: c ?? '', tribe: conversation };
   if (at === 'people-activity') return { at: 'people', who: '', activity: true };
   if (at === 'stickers') return { at: 'chats', stickers: a };
+  if (at === 'invite' && a) return { at, link: a };
   if (at === 'public') return { at, username: '' };
   const [, username, start] = /^@([\w.-]+)(?:\?start=([\w=-]{0,64}))?$/.exec(at!) ?? []; // See bots/start.tsx.
   if (username) return { at: 'public', username, start };
@@ -66,6 +68,8 @@ export const toChat = (conversation: number, further?: number | 'details' | 'fil
 export const toPerson = (id = '') => `#/people${id && `/${encodeURIComponent(id)}`}`;
 /** toUsername returns the URL of the user or public chat with a username. */
 export const toUsername = (username: string) => `#/@${username}`;
+/** toInvite returns the URL of a personal invite link. The token is in the fragment, which keeps it out of access logs. */
+export const toInvite = (token: string) => `#/invite/${token}`;
 export const toTribe = (...path: (number | string)[]) => ['#/t', ...path.map(encodeURIComponent)].join('/');
 /** toComment returns the URL of a comment, given the URL of its post. */
 export const toComment = (post: string, seq?: number) => (seq ? `${post}/comment/${seq}` : post);

@@ -8,7 +8,7 @@ import { smsGateway, mailServer, oidcProvider } from './signin-services.mjs';
 import { sampleImage } from './samples.mjs';
 import { Server } from './server.mjs';
 import { browserTest } from './browser-test.mjs';
-import { shared, until } from './fixture.mjs';
+import { shared, typeConfirmation, until } from './fixture.mjs';
 
 const phone = { viewport: { width: 390, height: 780 }, hasTouch: true, isMobile: true, colorScheme: 'dark' };
 const noMailServer = { port: 1, stop() {} };
@@ -116,9 +116,9 @@ class Device {
     await this.sees('Sign in or create');
   }
 
-  async deletes(id) {
+  async deletes() {
     await this.press('Delete account');
-    await this.page.getByRole('dialog').getByRole('textbox').fill(id);
+    await typeConfirmation(this.page.getByRole('dialog'));
     await this.press('Delete account');
     await this.sees('Your account was deleted');
   }
@@ -173,7 +173,8 @@ withAccounts(
     const bob = await device(phone);
     await bob.page.goto('about:blank');
     await bob.page.goto(await ann.page.evaluate(() => navigator.clipboard.readText()));
-    await bob.sees('You’ve been invited');
+    await bob.sees('You’ve been invited to this chat');
+    await fixture.screenshot(bob, 'invite-group');
     await bob.byCode(undefined, 'bob@example.org');
     await bob.enters({ 'Your name': 'Bob' });
     await bob.done();
@@ -473,7 +474,7 @@ withAccounts('an account is made, told and suspended by the back end of an app',
   await dan.looksAt('Too many returns');
   const [file] = await Promise.all([dan.page.waitForEvent('download'), dan.press('Download')]);
   assert.equal((await readFile(await file.path())).toString('latin1', 0, 2), 'PK');
-  await dan.deletes('dan');
+  await dan.deletes();
 });
 
 const calls = ['url=CARRIER', `secret=whsec_${'abcd'.repeat(8)}`, 'calls_from=+44208'].map((s) => `sign_in.phone.${s}`);
@@ -495,15 +496,8 @@ withAccounts(
     await ann.looksAt('Is this a new number?');
     await ann.press('Create an account');
     await ann.namesHerself();
-    await ann.goes('#/settings/privacy');
-    await ann.deletes(
-      await ann.page.evaluate(
-        () =>
-          Object.keys(localStorage)
-            .find((key) => key.startsWith('kith-refresh'))
-            .split(' ')[1],
-      ),
-    );
+    await ann.goes('#/settings/account');
+    await ann.deletes();
     assert.deepEqual(await ann.context.cookies(), []);
   },
 );

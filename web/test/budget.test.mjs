@@ -83,6 +83,7 @@ for (const [locale, language] of Object.entries({ en: 'English', ru: 'Russian', 
         'settings/language',
         'settings/storage',
         'settings/keys',
+        'settings/account',
         'settings/terms',
         'settings/help',
       ]) {

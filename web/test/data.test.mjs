@@ -61,7 +61,7 @@ browserTest('data: an export matches its schema, and importing it twice duplicat
     const [chooser] = await Promise.all([ann.page.waitForEvent('filechooser'), press(ann.page, 'Import data')]);
     await chooser.setFiles({ name: 'export.zip', mimeType: 'application/zip', buffer });
   };
-  await openDataSettings(ann);
+  await ann.page.goto(`${ann.link.url}/#/settings/account`);
   await choose(zip.subarray(0, -100));
   await sheet.getByText('This file is incomplete').waitFor();
   await press(sheet, 'Cancel');

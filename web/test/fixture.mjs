@@ -406,3 +406,9 @@ async function stored() {
   }
   return JSON.stringify(all);
 }
+
+/** typeConfirmation enters the username or code that the "Delete account" sheet asks for. */
+export async function typeConfirmation(sheet) {
+  const prompt = await sheet.getByText('to confirm:').innerText();
+  await sheet.getByRole('textbox').fill(prompt.split(': ')[1]);
+}

@@ -332,11 +332,10 @@ browserTest('two people become friends: one asks a question, the other answers i
   for (const p of [ann, bob]) await p.page.getByRole('button', { name: 'Add friend' }).waitFor();
 });
 
-browserTest('a stranger writes: it arrives as a request, moves nothing, and an answer accepts it', async (fixture) => {
+browserTest('a stranger writes: it arrives as a request with a badge, and an answer accepts it', async (fixture) => {
   const ann = await fixture.person('Ann');
   await fixture.direct(ann, await fixture.apiUser('Bob'));
   await ann.row('Bob').waitFor();
-  const before = await ann.row('Bob').boundingBox();
   const eve = await fixture.person('Eve');
   const talk = await eve.call('Directs.Open', { user_id: ann.id });
   await eve.row('Ann').waitFor();
@@ -344,9 +343,10 @@ browserTest('a stranger writes: it arrives as a request, moves nothing, and an a
   await eve.writes('is the kayak still for sale?');
   const requests = ann.chats.getByRole('button', { name: 'Requests 1' });
   await requests.waitFor();
-  assert.deepEqual(await ann.row('Bob').boundingBox(), before);
+  await until('(1) Kith', () => ann.page.title());
+  await ann.page.getByRole('link', { name: 'Chats 1 unread' }).waitFor();
+  await fixture.screenshot(ann, 'requests-row');
   await requests.click();
-  assert.equal(await ann.page.title(), 'Kith'); // Nothing calls for her.
   await ann.row('Eve').click();
   await ann.sees('is the kayak still for sale?');
   await ann.page.getByText('Eve wants to message you.').waitFor();
@@ -523,7 +523,9 @@ browserTest('a phone invites an imported contact, and reports its network type',
   await ann.page.getByRole('dialog').getByRole('button', { name: 'Close' }).click();
   await ann.page.getByText('3+ contacts on Kith').waitFor();
   await ann.page.getByRole('button', { name: 'Invite Zoe' }).click();
-  assert.equal(new URL(await ann.page.evaluate(() => globalThis.sharedLink)).hash, `#/people/${ann.id}`);
+  await until(true, () => ann.page.evaluate(() => Boolean(globalThis.sharedLink)));
+  const { token } = await ann.call('PersonalLinks.Get');
+  assert.equal(new URL(await ann.page.evaluate(() => globalThis.sharedLink)).hash, `#/invite/${token}`);
 
   await ann.page.getByRole('link', { name: 'Devices' }).click();
   await ann.page.getByText('Mobile data').waitFor();
@@ -613,3 +615,22 @@ browserTest(
     await until('none', () => ann.page.evaluate(() => globalThis.atFirst));
   },
 );
+
+browserTest('users find each other in the member directory, unless they opt out', async (fixture) => {
+  fixture.server = await Server.start('tenants.demo.policy.member_directory=true');
+  const [ann, bob] = await Promise.all(['Ann', 'Bobbie'].map((name) => fixture.person(name)));
+  const sheet = ann.page.getByRole('dialog');
+  await ann.page.getByRole('button', { name: 'New chat' }).click();
+  await sheet.getByText('Bobbie').waitFor();
+  await fixture.screenshot(ann, 'member-directory');
+  await sheet.getByRole('button', { name: 'Close' }).click();
+  await ann.search.fill('bobb');
+  await ann.chats.getByRole('link', { name: 'Bobbie' }).waitFor();
+
+  await bob.page.goto(`${bob.link.url}/#/settings/privacy`);
+  await bob.page.getByRole('button', { name: 'Find you by name' }).click();
+  await bob.page.getByRole('dialog').getByText('Nobody', { exact: true }).click();
+  await until(undefined, async () => (await ann.call('MemberDirectory.Search', { words: 'bob' })).people);
+  await ann.search.fill('bobbi');
+  await ann.chats.getByRole('heading', { name: 'No results' }).waitFor();
+});

@@ -8,7 +8,7 @@ import { createServer } from 'node:http';
 import { promisify } from 'node:util';
 import { accessibilityViolations, axe } from './accessibility.test.mjs';
 import { browserTest } from './browser-test.mjs';
-import { shared, until } from './fixture.mjs';
+import { shared, typeConfirmation, until } from './fixture.mjs';
 import { Server } from './server.mjs';
 
 const press = (page, name) => page.getByRole('button', { name, exact: true }).last().click();
@@ -141,13 +141,7 @@ async function contactSupportAndLeave(page, check) {
   await page.getByRole('button', { name: 'Delete account' }).waitFor();
   await check('account');
   await press(page, 'Delete account');
-  const userId = await page.evaluate(
-    () =>
-      Object.keys(localStorage)
-        .join('\n')
-        .match(/^kith-developer developers (.+)/m)[1],
-  );
-  await page.getByRole('dialog').getByRole('textbox').fill(userId);
+  await typeConfirmation(page.getByRole('dialog'));
   await press(page, 'Delete account');
   await page.getByRole('heading', { name: /deleted/, level: 1 }).waitFor();
 }

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { browserTest } from './browser-test.mjs';
-import { until } from './fixture.mjs';
+import { typeConfirmation, until } from './fixture.mjs';
 
 /** sets fills in a field of the settings, which is saved when it is left. */
 async function sets(person, field, text) {
@@ -155,14 +155,16 @@ browserTest('who deletes their account is gone for everybody at once, and from t
   await ann.says(direct, 'a word of mine');
   await bob.opens('Ann');
   await ann.page.getByRole('link', { name: 'Settings' }).click();
-  await ann.page.getByRole('link', { name: 'Privacy' }).click();
+  await ann.page.getByRole('link', { name: 'Account', exact: true }).click();
+  await fixture.screenshot(ann, 'settings-account');
   await ann.page.getByRole('button', { name: 'Delete account' }).click();
   const sheet = ann.page.getByRole('dialog', { name: 'Delete account' });
   const sure = sheet.getByRole('button', { name: 'Delete account' });
-  await sheet.getByText('All messages you sent').waitFor();
-  await sheet.getByRole('textbox').fill(bob.id);
-  assert.equal(await sure.isEnabled(), false, 'the user id of somebody else confirms nothing');
-  await sheet.getByRole('textbox').fill(ann.id);
+  await sheet.getByRole('list', { name: 'What’s deleted' }).getByText('All messages you sent').waitFor();
+  await fixture.screenshot(ann, 'delete-account');
+  await sheet.getByRole('textbox').fill('0');
+  assert.equal(await sure.isEnabled(), false, 'a wrong code confirms nothing');
+  await typeConfirmation(sheet);
   await sure.click();
   await ann.page.getByRole('heading', { name: 'Your account was deleted' }).waitFor();
   await bob.row('Deleted account').waitFor();
@@ -177,7 +179,7 @@ browserTest('who deletes their account is gone for everybody at once, and from t
 browserTest('people download a copy of their data', async (fixture) => {
   const ann = await fixture.person('Ann');
   await ann.page.evaluate(() => {
-    location.hash = '#/settings/privacy';
+    location.hash = '#/settings/account';
   });
   await ann.page.getByRole('button', { name: 'Export data' }).click();
   const saved = ann.page.waitForEvent('download');

@@ -10,6 +10,7 @@ import { until } from './fixture.mjs';
 import { sampleAudio, sampleImage, upload } from './samples.mjs';
 import { Server } from './server.mjs';
 import {
+  attach,
   caseView,
   decide,
   goTo,
@@ -114,11 +115,14 @@ browserTest('cases: a user chats with support, and two reviewers take turns', as
   grantRoles(max, 'support');
   await openHelp(ann.page);
   await button(ann.page, /Contact support/).click();
+  await attach(ann.page, await sampleImage('cove'));
+  await fixture.screenshot(ann, 'support-attachment');
   await ann.writes('I lost my phone');
   await sheet(ann).getByText('Answer due by').waitFor();
 
   const view = await openCase(mia.page, 'Support');
   await view.getByText('I lost my phone').waitFor();
+  await view.locator('img[src^="blob:"]').waitFor();
   await decide(mia.page, 'Add note', 'Check for a stolen account');
   await decide(mia.page, 'Reply', 'Can you still sign in?');
   await ann.sees('Can you still sign in?');

@@ -3,7 +3,17 @@
 import { browserTest } from './browser-test.mjs';
 import { until } from './fixture.mjs';
 import { Server } from './server.mjs';
-import { caseView, decide, goTo, grantRoles, openCase, openQueue, queueRows, reportMessage } from './staff-actions.mjs';
+import {
+  attach,
+  caseView,
+  decide,
+  goTo,
+  grantRoles,
+  openCase,
+  openQueue,
+  queueRows,
+  reportMessage,
+} from './staff-actions.mjs';
 
 const button = (scope, name) => scope.getByRole('button', { name, exact: true });
 
@@ -11,9 +21,10 @@ const button = (scope, name) => scope.getByRole('button', { name, exact: true })
 const queued = (moderator, kind) =>
   until([kind], async () => (await moderator.call('Cases.List', { queue: 'MODERATOR' })).cases?.map((c) => c.kind));
 
-async function appeal(fixture, person, card, text) {
+async function appeal(fixture, person, card, text, file) {
   await button(card, 'Appeal').click();
   await person.page.getByRole('textbox', { name: 'Why is this decision wrong?' }).fill(text);
+  if (file) await attach(person.page, file);
   await fixture.screenshot(person, 'sanctions-appeal');
   await button(person.page, 'Send appeal').click();
 }
@@ -74,8 +85,10 @@ browserTest('a spammer is reported, limited by keyboard, appeals and wins', asyn
   await fixture.server.call(key, 'Users.Suspend', { user_id: eve.id, reason: 'Payment fraud' });
   await button(eve.page, 'Check again').waitFor();
   const suspension = ({ page }) => page.getByRole('article', { name: 'Account suspended' });
-  await appeal(fixture, eve, suspension(eve), 'My card was stolen.');
+  const letter = { name: 'bank.txt', mimeType: 'text/plain', buffer: Buffer.from('Card blocked') };
+  await appeal(fixture, eve, suspension(eve), 'My card was stolen.', letter);
   await queued(mia, 'APPEAL');
+  await (await openCase(mia.page, 'Moderation', 'Appeal')).getByText('bank.txt').waitFor();
   await fixture.screenshot(eve, 'sanctions-suspended');
   await goTo(mia.page, `#/staff/${case_id}`);
   await button(suspension(mia), 'Lift').click();

@@ -72,3 +72,11 @@ export async function openOwnCase(page, hasText) {
     .click();
   return page.getByRole('dialog');
 }
+
+/** attach attaches a file in the open sheet, and waits for its upload. */
+export async function attach(page, file) {
+  const sheet = page.getByRole('dialog');
+  const [chooser] = await Promise.all([page.waitForEvent('filechooser'), button(sheet, 'Attach files').click()]);
+  await chooser.setFiles(file);
+  await button(sheet, `Remove ${file.name}`).and(page.locator('[aria-busy=false]')).waitFor();
+}

@@ -20,6 +20,9 @@ export const ownCredentials = userResource<ListCredentialsResponse>({
  */
 export const signUpRoute = '#/welcome';
 
+/** The storage key for the token of the last personal invite link that the sign-in screen showed. */
+export const seenInviteKey = 'kith-invite';
+
 /** The route that opens after an account is recovered from the sign-in screen. */
 export const reclaimedRoute = '#/taken-back';
 

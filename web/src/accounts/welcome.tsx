@@ -8,9 +8,9 @@ import type { KithError } from '../api/socket.ts';
 import { clearSession, inPortal, saveSession, randomId, type Session } from '../api/session.ts';
 import type { FinishSignInRequest, Proof, SecondFactor } from '@kith/sdk/types';
 import { formatList, formatDateTime, t } from '../i18n/all.ts';
-import { route } from '../route.ts';
 import { signUpRoute, reclaimedRoute } from './state.ts';
 import { addressKind } from './address.ts';
+import { useInvitation, type Invitation } from './invitation.ts';
 import {
   byCode,
   byKnownAddress,
@@ -33,6 +33,9 @@ const show = (step?: Step) => {
 const back = (): Button => [strings.back, () => show(), 'plain'];
 const failed = (no: unknown) => show({ title: strings.notSignedIn, says: errorMessage(no), others: [back()] });
 
+/** The routes that users share as links. A new user returns to such a route after signing up. */
+const sharedRoute = /^#\/(@|(c|t|people|invite|stickers)\/)/;
+
 const signedIn = signal<Session | undefined>(undefined);
 
 export function Welcome({ title, says, enter }: { title: string; says: string; enter: (who: Session) => void }) {
@@ -46,21 +49,28 @@ export function Welcome({ title, says, enter }: { title: string; says: string; e
       enter(who);
     });
   }, []);
-  const step = now.value ?? first(title, says);
+  const invitation = useInvitation();
+  const step = now.value ?? (says ? first(title, says) : first(invitation?.name || title, invitation?.says));
   return (
     <>
-      <h1>{step.title}</h1>
+      {!now.value && invitation?.photo && <InvitationPhoto {...invitation} />}
+      <h1 dir="auto">{step.title}</h1>
       <Form key={now.value} step={step} />
     </>
   );
 }
 
-function first(title: string, says: string): Step {
+const InvitationPhoto = ({ photo, isPersonal }: Invitation) => (
+  <span class={isPersonal ? 'face' : 'face group'} style={{ '--d': '88px' }}>
+    <img src={photo} alt="" />
+  </span>
+);
+
+function first(title: string, says?: string): Step {
   const { mail, sms, password_sign_up } = signInMethods.value!;
-  const invited = route.value.at === 'chat' && route.value.link;
   return {
     title,
-    says: says || (invited ? strings.invitedToChat : mail || sms ? strings.signInOrUp : ''),
+    says: says || (mail || sms ? strings.signInOrUp : ''),
     fields: [[names(), 'name']],
     main: [t.continue, (name) => onward(name, {})],
     others: [
@@ -168,7 +178,7 @@ async function finish(request: FinishSignInRequest, provider?: string): Promise<
   });
   if (tokens && request.reclaim) location.replace((sharedStorage[reclaimedRoute] = reclaimedRoute));
   if (created && !inPortal)
-    location.replace(signUpRoute + (/^#\/(c|people)\//.test(location.hash) ? location.hash.slice(1) : ''));
+    location.replace(signUpRoute + (sharedRoute.test(location.hash) ? location.hash.slice(1) : ''));
   if (tokens) signedIn.value = acceptTokens(tokens);
   else if (former) {
     const { accounts = [], other_account } = former;

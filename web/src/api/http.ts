@@ -40,7 +40,7 @@ export async function httpCallServer<M extends Method>(
   within?: number,
 ): Promise<Reply<M>> {
   const send = (token?: string) => post('', method, request, { token, timeout: within });
-  return (method.startsWith('SignIn.') ? send() : withToken(auth, send)).catch(throwTranslated);
+  return (/^(SignIn|InvitePreviews)\./.test(method) ? send() : withToken(auth, send)).catch(throwTranslated);
 }
 
 /** sharedStorage is localStorage, or an in-memory fallback if the browser blocks storage. */

@@ -2,7 +2,8 @@
 // by accident.
 
 import type { ComponentChildren } from 'preact';
-import type { AlbumItem, Evidence } from '@kith/sdk/types';
+import type { AlbumItem, Content, Evidence } from '@kith/sdk/types';
+import { closeCode } from '../api/socket.ts';
 import { isEncryptedFile, itemsOf, linkOf, refOf } from '../files/content.ts';
 import { Document } from '../files/document.tsx';
 import { Tile } from '../files/tile.tsx';
@@ -18,6 +19,24 @@ interface Props {
   author?: string;
   /** Replaces the attachments, which are then not downloaded. */
   cover?: ComponentChildren;
+}
+
+/** CaseAttachments shows the files that a party attached. Suspended users cannot download, and see only a list. */
+export function CaseAttachments({ attachments, ...props }: Omit<Props, 'evidence'> & { attachments: Content[] }) {
+  if (props.cover) return <>{props.cover}</>;
+  return (
+    <>
+      {attachments.map((content, i) =>
+        closeCode.value ? (
+          <p key={i} class="small">
+            {fullPreviewText({ content })}
+          </p>
+        ) : (
+          <EvidenceContent key={i} evidence={{ content }} {...props} />
+        ),
+      )}
+    </>
+  );
 }
 
 export function EvidenceContent({ evidence: { content = {}, sent_at = 0 }, caseId, author, cover }: Props) {

@@ -10,6 +10,7 @@ import { Icon } from '../ui/icons.tsx';
 import { Lazy } from '../ui/lazy.tsx';
 import { openSheet, Sheet } from '../ui/sheet.tsx';
 import { fetchCase, request, usePolling } from './api.ts';
+import { useAttachments } from './attachments.tsx';
 import { CaseBubble } from './bubble.tsx';
 import { ownCasePanels } from './extensions.ts';
 import { maxTextLength, useCommand } from './forms.tsx';
@@ -76,7 +77,7 @@ const Status = ({ case: c }: { case: Case }) => (
 );
 
 function Entry({
-  entry: { type, text, at, reason, decision, evidence },
+  entry: { type, text, at, reason, decision, evidence, attachments },
   caseId,
 }: {
   entry: CaseEntry;
@@ -85,7 +86,13 @@ function Entry({
   switch (type) {
     case 'MESSAGE':
     case 'REPORT':
-      return <CaseBubble outgoing title={label(strings.reasons, reason)} text={text} at={at} />;
+      return (
+        <CaseBubble outgoing title={label(strings.reasons, reason)} text={text} at={at}>
+          {attachments && (
+            <Lazy load={() => import('./evidence.tsx')} what="CaseAttachments" props={{ attachments, caseId }} quiet />
+          )}
+        </CaseBubble>
+      );
     case 'EVIDENCE':
       return (
         <CaseBubble variant="outlined" title={strings.yourContent} at={evidence?.sent_at}>
@@ -112,21 +119,28 @@ function Composer({ caseId, onSent }: { caseId?: number; onSent: (caseId: number
   useEffect(() => {
     if (hasKeyboard) field.current!.focus();
   }, []);
-  const text = draft.value.trim();
+  const attachments = useAttachments();
+  const text = draft.value.trim() || attachments.all.map((a) => a.file.name).join(', '); // The server requires a text.
   async function send(event: Event) {
     event.preventDefault();
-    if (!text) return;
+    if (!text || attachments.uploading) return;
+    const message = { text, attachments: attachments.refs };
     const sentTo = caseId
-      ? (await run('Cases.Reply', { case_id: caseId, text })) && caseId
-      : (await run('Cases.Open', { kind: 'SUPPORT', text }))?.case_id;
+      ? (await run('Cases.Reply', { case_id: caseId, ...message })) && caseId
+      : (await run('Cases.Open', { kind: 'SUPPORT', ...message }))?.case_id;
     if (!sentTo) return;
     draft.value = draft.value.replace(text, '').trimStart(); // Keep what was typed in the meantime.
+    for (const { file } of attachments.all) attachments.remove(file);
     onSent(sentTo);
   }
   return (
     <>
       {error}
+      {attachments.list}
       <form class="composer" onSubmit={send}>
+        <button type="button" class="icon" aria-label={strings.attach} onClick={attachments.pick}>
+          <Icon name="attach" />
+        </button>
         <textarea
           class="text"
           ref={field}
@@ -143,7 +157,7 @@ function Composer({ caseId, onSent }: { caseId?: number; onSent: (caseId: number
             if (e.key === 'Enter' && !e.shiftKey && hasKeyboard) void send(e);
           }}
         />
-        <button class="icon send" aria-label={t.send} aria-disabled={!text || busy}>
+        <button class="icon send" aria-label={t.send} aria-disabled={!text || busy || attachments.uploading}>
           <Icon name="send" />
         </button>
       </form>

@@ -15,6 +15,7 @@ import { moveFocus } from '../ui/keyboard.ts';
 import { Switch } from '../ui/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
 import { errorText } from './api.ts';
+import { AttachmentField, useAttachments } from './attachments.tsx';
 import { FormError, TextArea } from './forms.tsx';
 import { strings } from './strings.ts';
 import type { ReportOptions, ReportSender, ReportTarget } from './types.ts';
@@ -109,18 +110,25 @@ function ReportForm({
   const text = useSignal('');
   const includeEarlier = useSignal(isRequest);
   const alsoBlock = useSignal(isRequest);
+  const attachments = useAttachments();
   const busy = useSignal(false);
   const error = useSignal('');
   const form = useRef<HTMLFormElement>(null);
   const canBlock = author && !isAssistant(author) && !person(author).blocked;
   async function submit(event: Event) {
     event.preventDefault();
-    if (busy.value) return;
+    if (busy.value || attachments.uploading) return;
     busy.value = true;
     error.value = '';
     try {
       // A retry needs no stable request ID, because a user counts once per case.
-      await send({ request_id: randomId(), reason, text: text.value.trim(), include_earlier: includeEarlier.value });
+      await send({
+        request_id: randomId(),
+        reason,
+        text: text.value.trim(),
+        include_earlier: includeEarlier.value,
+        attachments: attachments.refs,
+      });
       // Block only afterward, because blocking deletes a message request.
       if (canBlock && alsoBlock.value) (await import('../people/actions.tsx')).block(author);
       if (form.current) closeSheet();
@@ -146,6 +154,7 @@ function ReportForm({
           text.value = value;
         }}
       />
+      <AttachmentField of={attachments} />
       {(hasEarlier || canBlock) && (
         <ul class="rows">
           {hasEarlier && (
@@ -171,10 +180,11 @@ function ReportForm({
       )}
       <p class="small soft">
         {encrypted ? strings.toStaffDecrypted : inTribe && reason !== 'FALSE_AGE' ? strings.toTribe : strings.toStaff}
+        {inTribe && attachments.all.length > 0 && ` ${strings.attachmentsToStaff}`}
       </p>
       <FormError text={error.value} />
       <footer class="ends">
-        <button class="button main" disabled={busy.value}>
+        <button class="button main" disabled={busy.value || attachments.uploading}>
           {strings.sendReport}
         </button>
       </footer>

@@ -37,5 +37,5 @@ export interface ReportOptions {
 }
 
 export type ReportSender = (
-  fields: Pick<SendReportRequest, 'request_id' | 'reason' | 'text' | 'include_earlier'>,
+  fields: Pick<SendReportRequest, 'request_id' | 'reason' | 'text' | 'include_earlier' | 'attachments'>,
 ) => Promise<unknown>;

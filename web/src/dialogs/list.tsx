@@ -28,7 +28,6 @@ import { ChatAvatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { Lazy } from '../ui/lazy.tsx';
 import { UserBadge } from '../ui/badge.tsx';
-import { RequestsButton } from '../ui/requests.tsx';
 import { openSheet } from '../ui/sheet.tsx';
 import { IsolatedText, PreviewText } from '../messages/bidi.tsx';
 import { truncate } from '../messages/preview.ts';
@@ -101,14 +100,6 @@ export function Chats() {
           </button>
         )}
         <h1 class="grow">{t[place]}</h1>
-        {place === 'chats' && (
-          <RequestsButton
-            n={sizes.requests}
-            show={() => {
-              chosen.value = 'requests';
-            }}
-          />
-        )}
         <button class="icon" aria-label={t.folders} onClick={async () => (await loadFolderSheets()).showFolders()}>
           <Icon name="folder" />
         </button>
@@ -144,6 +135,14 @@ export function Chats() {
         </div>
       )}
       {hasEncryptedChats.value && !searching.value && <Lazy load={loadChatScreens} what="EncryptionPrompt" quiet />}
+      {place === 'chats' && !showsResults.value && sizes.requests > 0 && (
+        <RequestsRow
+          count={sizes.requests}
+          show={() => {
+            chosen.value = 'requests';
+          }}
+        />
+      )}
       {shown.length || toArchive || place === 'requests' || showsResults.value ? (
         <ul class="dialogs scroll" key={showsResults.value} {...rovingTabIndex}>
           {place === 'requests' && !showsResults.value && (
@@ -183,6 +182,20 @@ export function Chats() {
         <EmptyList some={sizes.chats + sizes.archive > 0} />
       )}
     </section>
+  );
+}
+
+/** RequestsRow opens the message requests and group invitations. Its badge turns gray once all are read. */
+function RequestsRow({ count, show }: { count: number; show: () => void }) {
+  const hasNews = invitations.value.length > 0 || requests.value.some(isUnread);
+  return (
+    <div class="dialogs requests-row">
+      <button class="archived" onClick={show}>
+        <Icon name="letter" />
+        <span class="grow">{t.requests}</span>
+        <span class={hasNews ? 'badge' : 'badge quiet'}>{formatNumber(count)}</span>
+      </button>
+    </div>
   );
 }
 

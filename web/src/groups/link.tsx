@@ -1,7 +1,7 @@
 // Builds and parses join links: plain links to open chats, and invite links with a token.
 
 import { useSignal } from '@preact/signals';
-import { toChat, toUsername } from '../route.ts';
+import { toChat, toInvite, toUsername } from '../route.ts';
 import { t } from '../i18n/all.ts';
 
 const within = (conversation: number, token?: string) => `${toChat(conversation)}${token ? `/join/${token}` : ''}`;
@@ -17,6 +17,8 @@ export const linkTo = (conversation: number, token?: string) =>
 export function parseGroupLink(text: string): string | undefined {
   const username = /#\/@([\w.-]+)$/.exec(text.trim())?.[1];
   if (username) return toUsername(username);
+  const personal = /#\/invite\/(\w+)$/.exec(text.trim())?.[1];
+  if (personal) return toInvite(personal);
   const [, digits, token] = /^(?:.*#\/[ct]\/)?(\d{6,16})(?:\/join\/([\w-]+)|\/\S*)?$/.exec(text.trim()) ?? [];
   return Number.isSafeInteger(Number(digits)) ? within(Number(digits), token) : undefined;
 }

@@ -1,4 +1,4 @@
-// A picker for selecting acquaintances or finding users by username.
+// A picker for selecting acquaintances, or finding users by username or in the member directory.
 
 import { useSignal, type Signal } from '@preact/signals';
 import type { ComponentChildren, ComponentType } from 'preact';
@@ -11,6 +11,7 @@ import { openSheet, Sheet } from '../ui/sheet.tsx';
 import { me, nameOf, person, requests, type Person } from '../store/state.ts';
 import { t } from '../i18n/all.ts';
 import { hasAll, debounceMs, wordsOf } from '../i18n/search.ts';
+import { hasDirectory, searchDirectory } from '../people/directory.ts';
 import { acquaintances, loadAcquaintances } from './acquaintances.ts';
 
 interface PickerProps {
@@ -66,11 +67,13 @@ export function PeoplePicker(props: PickerProps) {
   const { chosen, sought, hint, done, without = [], among, max = Infinity, otherRows, children } = props;
   useEffect(() => void loadAcquaintances(), []);
   const found = useFound(among ? '' : sought.value);
+  const members = useDirectory(among ? undefined : sought.value.trim());
   const words = wordsOf(sought.value);
   const matches = (p: Person) => hasAll(`${nameOf(p)} ${p.username ?? ''}`, words);
   const requesters = words.length ? requests.value.flatMap((d) => d.peer ?? []) : [];
   const known = (among ?? [...acquaintances.value, ...requesters]).filter((id) => matches(person(id)));
-  const shown = [...new Set([...known, ...found])].filter((id) => id !== me.value && !without.includes(id));
+  const shown = [...new Set([...known, ...found, ...members])].filter((id) => id !== me.value && !without.includes(id));
+  const howToFind = hasDirectory.value ? t.searchDirectory : t.howToFindPeople;
   const toggle = (id: string) => {
     chosen.value = chosen.value.includes(id) ? chosen.value.filter((c) => c !== id) : [...chosen.value, id].slice(-max);
   };
@@ -126,7 +129,9 @@ export function PeoplePicker(props: PickerProps) {
             <PersonRow key={id} id={id} on={chosen.value.includes(id)} toggle={toggle} />
           ))}
           {otherRows}
-          {!shown.length && !otherRows?.length && <li class="soft">{words.length ? t.nobodyFound : t.nobodyKnown}</li>}
+          {!shown.length && !otherRows?.length && (
+            <li class="soft">{[words.length > 0 && t.nobodyFound, !among && howToFind].filter(Boolean).join(' ')}</li>
+          )}
         </ul>
       )}
     </>
@@ -175,4 +180,24 @@ function useFound(sought: string): readonly string[] {
     };
   }, [sought]);
   return found.value;
+}
+
+/** useDirectory searches the member directory, with debouncing. An empty query lists its first users. */
+function useDirectory(words?: string): readonly string[] {
+  const found = useSignal<{ words?: string; ids: readonly string[] }>({ ids: [] });
+  useEffect(() => {
+    if (words === undefined) return;
+    let stale = false;
+    const search = async () => {
+      const ids = await searchDirectory(words, () => stale);
+      if (!stale) found.value = { words, ids };
+    };
+    const timer = setTimeout(search, words ? debounceMs : 0);
+    return () => {
+      stale = true;
+      clearTimeout(timer);
+    };
+  }, [words]);
+  if (found.value.words === words) return found.value.ids;
+  return found.value.ids.filter((id) => hasAll(nameOf(person(id)), wordsOf(words ?? ''))); // Avoids flicker while typing.
 }

@@ -25,6 +25,7 @@ const actionNumbers = {
   SHOW_TO_ASSISTANT: 14,
   CALL: 15,
   CALL_DIRECTLY: 16,
+  FIND_BY_NAME: 17,
 } satisfies Record<Action, number>;
 type Action = Exclude<PrivacyAction, 'PRIVACY_ACTION_UNSPECIFIED'>;
 

@@ -1,17 +1,18 @@
-// The account deletion sheet. It lists what is deleted and kept, and requires the user ID as confirmation.
+// The account deletion sheet. It lists what is deleted and kept, and asks for the username, or for a code
+// if the user has none.
 
 import { useSignal } from '@preact/signals';
-import { useEffect } from 'preact/hooks';
+import { useEffect, useMemo } from 'preact/hooks';
 import { dropCookie, httpCall } from '../api/http.ts';
 import { call, disconnect, connected, type KithError } from '../api/socket.ts';
 import { clearSession, inPortal } from '../api/session.ts';
 import type { DeletionPolicyResponse } from '@kith/sdk/types';
-import { Icon } from '../ui/icons.tsx';
+import { Icon, type IconName } from '../ui/icons.tsx';
 import { closeSheet, Sheet } from '../ui/sheet.tsx';
 import { deletedRoute } from '../profiles/close-codes.ts';
 import { stopPush } from '../push/entry.ts';
 import { erase } from '../store/persist.ts';
-import { me } from '../store/state.ts';
+import { me, person } from '../store/state.ts';
 import { formatDuration, t } from '../i18n/all.ts';
 import { strings } from './strings.ts';
 
@@ -51,10 +52,13 @@ export function DeleteAccount() {
   const deleted = inPortal ? strings.developerData : [...strings.goes, ...(messages ? [strings.messagesGo] : [])];
   // The first item of `stays` is about chats, which developers do not have.
   const kept = inPortal ? strings.stays.slice(1) : [...(messages ? [] : [strings.messagesStay]), ...strings.stays];
+  const username = connected.value && person(me.value).username;
+  const code = useMemo(() => String(1000 + Math.floor(Math.random() * 9000)), []); // It only prevents accidents.
+  const confirmed = typed.value.trim().replace(/^@/, '').toLowerCase() === (username || code).toLowerCase();
   const go = (e: Event) => {
     e.preventDefault();
     busy.value = true;
-    ask()('Accounts.Delete', { request_id: `delete ${Date.now()}`, user_id: typed.value.trim() })
+    ask()('Accounts.Delete', { request_id: `delete ${Date.now()}`, user_id: me.value })
       .then(({ erased_at }) => (erased_at ? closeSheet() : leave())) // With a grace period, RequiredSteps takes over.
       .catch((no: KithError) => {
         refused.value = no.message || t.notLoadedWhy;
@@ -63,29 +67,17 @@ export function DeleteAccount() {
   };
   return (
     <Sheet title={strings.deleteAccount}>
-      <form class="form" onSubmit={go}>
-        <ul class="hidden small">
-          {deleted.map((what) => (
-            <li key={what}>
-              <Icon name="bin" small />
-              {what}
-            </li>
-          ))}
-          {kept.map((what) => (
-            <li key={what} class="soft">
-              <Icon name="check" small />
-              {what}
-            </li>
-          ))}
-        </ul>
+      <form class="form scroll" onSubmit={go}>
+        <Consequences title={strings.whatIsDeleted} icon="bin" items={deleted} />
+        <Consequences title={strings.whatIsKept} icon="check" items={kept} />
         <p class="small">{seconds ? strings.backFor(formatDuration(seconds)) : strings.noWayBack}</p>
-        <p class="small soft" id="own-id">
-          {strings.typeYourId(me.value)}
+        <p class="small soft" id="confirmation">
+          {username ? strings.typeUsername(username) : strings.typeCode(code)}
         </p>
         <label class="field">
           <input
             type="text"
-            aria-labelledby="own-id"
+            aria-labelledby="confirmation"
             autocomplete="off"
             autocapitalize="off"
             spellcheck={false}
@@ -103,7 +95,7 @@ export function DeleteAccount() {
           <button type="button" class="button" onClick={closeSheet}>
             {t.cancel}
           </button>
-          <button class="button bad" disabled={!means.value || busy.value || typed.value.trim() !== me.value}>
+          <button class="button bad" disabled={!means.value || busy.value || !confirmed}>
             {strings.deleteAccount}
           </button>
         </footer>
@@ -111,3 +103,17 @@ export function DeleteAccount() {
     </Sheet>
   );
 }
+
+const Consequences = ({ title, icon, items }: { title: string; icon: IconName; items: readonly string[] }) => (
+  <div class="consequences">
+    <h3>{title}</h3>
+    <ul class="hidden small" aria-label={title}>
+      {items.map((item) => (
+        <li key={item}>
+          <Icon name={icon} small />
+          {item}
+        </li>
+      ))}
+    </ul>
+  </div>
+);

@@ -6,13 +6,12 @@ import { call, connected } from '../api/socket.ts';
 import { inPortal, session } from '../api/session.ts';
 import type { GetTermsResponse } from '@kith/sdk/types';
 import { formatShortTime, language } from '../i18n/all.ts';
+import { AccountSettings } from './account.tsx';
 import { Consents } from './consents.tsx';
-import { DataExport } from './data-export.tsx';
-import { InactivitySetting } from './inactivity.tsx';
 import { Markdown } from './markdown.tsx';
 import { strings } from './strings.ts';
 
-/** Terms is the settings page for data export, account deletion, consents and the terms. */
+/** Terms is the settings page for consents and the terms. The developer portal also shows export and deletion here. */
 export function Terms() {
   const terms = useSignal<GetTermsResponse | undefined>(undefined);
   useEffect(() => {
@@ -27,9 +26,7 @@ export function Terms() {
   const now = terms.value;
   return (
     <>
-      <DataExport />
-      <InactivitySetting />
-      {!inPortal && <Consents />}
+      {inPortal ? <AccountSettings /> : <Consents />}
       {now?.version ? (
         <>
           <Markdown text={now.text ?? ''} />

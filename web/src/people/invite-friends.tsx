@@ -16,16 +16,21 @@ import { openSheet } from '../ui/sheet.tsx';
 import { AddressBook } from './address-book.tsx';
 import { contacts } from './contacts.ts';
 import { rankInvitable } from './invitable.ts';
-import { personalLink } from './personal-link.ts';
+import { fetchPersonalLink } from './personal-link.ts';
 import { strings } from './strings.ts';
 
 /** Only this many contacts are rendered. The search field finds the others. */
 const maxShown = 200;
 
-/** invite opens the system's share sheet, or shows the link if the browser has none. */
-function invite() {
-  if (!navigator.share) return openSheet(ShareLink);
-  navigator.share({ text: strings.invite.message, url: personalLink() }).catch(() => {}); // Rejects if the user cancels.
+/** invite opens the system's share sheet, or shows the link if that fails. */
+async function invite() {
+  try {
+    const { url } = await fetchPersonalLink();
+    await navigator.share({ text: strings.invite.message, url });
+  } catch (error) {
+    const canceled = (error as Error).name === 'AbortError';
+    if (!canceled) openSheet(ShareLink);
+  }
 }
 
 export function InviteFriends() {

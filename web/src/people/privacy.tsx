@@ -112,6 +112,7 @@ export function Privacy() {
 /** applies reports whether the feature that a rule controls is enabled on this server. */
 function applies(act: RuleAction) {
   if (act === 'SEE_GENDER') return asksGender();
+  if (act === 'FIND_BY_NAME') return ruleFor(act); // The server omits it if there is no member directory.
   if (act === 'SEE_LIVE') return ownShares.value.max_seconds;
   if (act === 'CALL' || act === 'CALL_DIRECTLY') return callsEnabled.value;
   if (act === 'SHOW_TO_ASSISTANT')

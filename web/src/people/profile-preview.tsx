@@ -15,7 +15,6 @@ import { me, nameOf, person } from '../store/state.ts';
 import { blocked } from './blocked.tsx';
 import { Lazy } from '../ui/lazy.tsx';
 import { callsEnabled } from '../calls/entry.ts';
-import { DataExport } from '../legal/data-export.tsx';
 import { asksGender, rules, type RuleAudience, type RuleAction } from './rules.ts';
 import { strings } from './strings.ts';
 
@@ -103,7 +102,6 @@ export function ProfilePreview() {
       ) : (
         !connected.value && <p class="small soft">{strings.needsConnection}</p>
       )}
-      <DataExport />
       <Lazy load={() => import('../rights/requester.tsx')} what="DataRights" quiet />
     </aside>
   );

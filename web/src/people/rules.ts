@@ -26,6 +26,7 @@ export const contactActions = [
   'INVITE',
   'FOLLOW',
   'FIND_BY_NUMBER',
+  'FIND_BY_NAME',
 ] as const satisfies PrivacyAction[];
 export type RuleAction = (typeof visibilityActions | typeof contactActions)[number];
 

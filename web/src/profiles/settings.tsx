@@ -33,6 +33,7 @@ const privacy = () => import('../people/privacy.tsx');
 const Privacy = () => <Lazy load={privacy} what="Privacy" />;
 const terms = () => import('../legal/terms.tsx');
 const Terms = () => <Lazy load={terms} what="Terms" />;
+const Account = () => <Lazy load={() => import('../legal/account.tsx')} what="AccountSettings" />;
 const Premium = () => <Lazy load={() => import('../premium/settings.tsx')} what="PremiumSettings" />;
 const Security = () => <Lazy load={() => import('../accounts/security.tsx')} what="Security" />;
 const Encryption = () => <Lazy load={() => import('../encryption/settings.tsx')} what="EncryptionSettings" />;
@@ -49,6 +50,7 @@ const Assistants = () => <Lazy load={() => import('../assistant/settings.tsx')} 
 /** Settings pages in menu order. The profile has its own row above the menu. */
 const pages: Record<keyof typeof t.settingsPages, Page> = {
   profile: { icon: 'people', page: Profile, beside: OwnCard },
+  account: { icon: 'at', page: Account },
   notifications: { icon: 'bell', page: Notifications, beside: NotificationPreview },
   privacy: { icon: 'eye', page: Privacy, beside: ProfilePreview },
   security: { icon: 'key', page: Security },

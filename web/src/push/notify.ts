@@ -84,7 +84,7 @@ function routeOf({ conversation_id, seq, post, tag, user_id }: PushPayload) {
   if (tag === 's:sign-in') return '#/settings/devices';
   if (tag === 's:status') return '#/settings/status';
   if (tag === 's:case') return '#/settings/help';
-  if (tag === 's:export' || tag === 's:download') return '#/settings/terms';
+  if (tag === 's:export' || tag === 's:download') return '#/settings/account';
   if (tag.startsWith('s:')) return '#/settings/security';
   if (tag.startsWith('call:')) return `#/c/${conversation_id}`;
   if (post) return `#/t/${conversation_id}/${post}`;

@@ -3,6 +3,7 @@
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import { request } from '../cases/api.ts';
+import { AttachmentField, useAttachments, type Attachment } from '../cases/attachments.tsx';
 import { HelpRow, TextArea, useCommand } from '../cases/forms.tsx';
 import { openOwnCase } from '../cases/open.ts';
 import type { CasePanelProps } from '../cases/types.ts';
@@ -38,26 +39,30 @@ interface Draft {
   text: string;
 }
 
-function RequestSheet({ confirmed }: { confirmed?: Draft }) {
+function RequestSheet({ confirmed, attached }: { confirmed?: Draft; attached?: readonly Attachment[] }) {
   const draft = useSignal<Draft>(confirmed ?? { right: 'ACCESS', text: '' });
   const set = (patch: Partial<Draft>) => {
     draft.value = { ...draft.value, ...patch };
   };
+  const attachments = useAttachments(attached);
   const { run, busy, error } = useCommand();
   const handedOver = useRef(false); // Keeps a double click from sending two requests.
   // The identity check comes last, because it could expire while the user types. It replaces this sheet, so a
   // new sheet sends the request.
   async function submit(event: Event) {
     event.preventDefault();
-    if (busy) return;
+    if (busy || attachments.uploading) return;
     const { withReauthentication } = await import('../accounts/credentials.ts');
     withReauthentication(() => {
-      if (!handedOver.current) openSheet(() => <RequestSheet confirmed={draft.peek()} />);
+      if (!handedOver.current) openSheet(() => <RequestSheet confirmed={draft.peek()} attached={attachments.all} />);
       handedOver.current = true;
     });
   }
   useEffect(() => {
-    if (confirmed) void run('Cases.Open', { kind: 'RIGHTS', ...confirmed }).then((c) => c && openOwnCase(c.case_id));
+    if (confirmed)
+      void run('Cases.Open', { kind: 'RIGHTS', ...confirmed, attachments: attachments.refs }).then(
+        (c) => c && openOwnCase(c.case_id),
+      );
   }, []);
   return (
     <Sheet title={strings.request}>
@@ -74,13 +79,14 @@ function RequestSheet({ confirmed }: { confirmed?: Draft }) {
           ))}
         </ul>
         <TextArea label={strings.details} required value={draft.value.text} set={(text) => set({ text })} />
+        <AttachmentField of={attachments} />
         <p class="small soft">{strings.replyHint}</p>
         {error}
         <footer class="ends">
           <button type="button" class="button" onClick={closeSheet}>
             {t.cancel}
           </button>
-          <button class="button main" aria-disabled={busy}>
+          <button class="button main" aria-disabled={busy || attachments.uploading}>
             {strings.send}
           </button>
         </footer>

@@ -3,6 +3,7 @@
 import { useSignal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
 import type { Sanction } from '@kith/sdk/types';
+import { AttachmentField, useAttachments } from '../cases/attachments.tsx';
 import { TextArea, useCommand } from '../cases/forms.tsx';
 import { joinLabels, label } from '../cases/labels.ts';
 import { strings as common } from '../cases/strings.ts';
@@ -57,17 +58,20 @@ interface ReasonSheetProps {
   field: string;
   hint: string;
   action: string;
-  send: (run: ReturnType<typeof useCommand>['run'], text: string) => Promise<object | undefined>;
+  takesAttachments?: boolean;
+  send: (run: ReturnType<typeof useCommand>['run'], text: string, attachments: string[]) => Promise<object | undefined>;
   onSent: () => void;
 }
 
 /** ReasonSheet asks for an explanation, and sends a command with it. */
-export function ReasonSheet({ title, field, hint, action, send, onSent }: ReasonSheetProps) {
+export function ReasonSheet({ title, field, hint, action, takesAttachments, send, onSent }: ReasonSheetProps) {
   const text = useSignal('');
+  const attachments = useAttachments();
   const { run, busy, error } = useCommand();
   async function submit(event: Event) {
     event.preventDefault();
-    if (!(await send(run, text.value.trim()))) return;
+    if (attachments.uploading) return;
+    if (!(await send(run, text.value.trim(), attachments.refs))) return;
     closeSheet();
     onSent();
   }
@@ -84,6 +88,7 @@ export function ReasonSheet({ title, field, hint, action, send, onSent }: Reason
               text.value = value;
             }}
           />
+          {takesAttachments && <AttachmentField of={attachments} />}
           <p class="small soft">{hint}</p>
           {error}
         </div>
@@ -91,7 +96,7 @@ export function ReasonSheet({ title, field, hint, action, send, onSent }: Reason
           <button type="button" class="button" onClick={closeSheet}>
             {t.cancel}
           </button>
-          <button class="button main" aria-disabled={busy}>
+          <button class="button main" aria-disabled={busy || attachments.uploading}>
             {action}
           </button>
         </footer>

@@ -71,7 +71,8 @@ function OwnSanction({ sanction: s, reload }: { sanction: Sanction; reload: () =
         field={strings.appealField}
         hint={strings.appealHint}
         action={strings.sendAppeal}
-        send={(run, text) => run('Sanctions.Appeal', { sanction_id: s.id!, text })}
+        takesAttachments
+        send={(run, text, attachments) => run('Sanctions.Appeal', { sanction_id: s.id!, text, attachments })}
         onSent={reload}
       />
     ));

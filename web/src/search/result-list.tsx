@@ -13,6 +13,7 @@ import { UserBadge } from '../ui/badge.tsx';
 import { Skeleton } from '../ui/skeleton.tsx';
 import { IsolatedText } from '../messages/bidi.tsx';
 import { Origin } from '../messages/origin.tsx';
+import { hasDirectory } from '../people/directory.ts';
 import { PublicChatRow, usePublicSuggestions } from '../public/search.tsx';
 import { strings as ofPublic } from '../public/strings.ts';
 import { route, toChat, toComment, toPerson, toTribe } from '../route.ts';
@@ -87,7 +88,7 @@ export function SearchResults({ above }: { above: readonly Dialog[] }) {
         <Hit key={keyOf(hit)} hit={hit} />
       ))}
       {refused && <Note icon="warn" says={`${strings.failed} ${refused}`} retry={cursor ? loadMore : retrySearch} />}
-      {done && !n && !cursor && !suggested.loading && <NoResults title={t.nothingFound} says={strings.tryOther} />}
+      {done && !n && !cursor && !suggested.loading && <NoResults title={t.nothingFound} says={emptyHint()} />}
       {done && !cursor && older_comments && <Note icon="search" says={strings.olderComments} />}
       {done && cursor && <LoadMore key={cursor} />}
       {busy.value && (cursor || !n) && <Skeleton />}
@@ -97,6 +98,10 @@ export function SearchResults({ above }: { above: readonly Dialog[] }) {
     </>
   );
 }
+
+/** emptyHint also explains how to find people, unless the server has a member directory. */
+const emptyHint = () =>
+  hasDirectory.value || filtered.value ? strings.tryOther : `${strings.tryOther} ${t.howToFindPeople}`;
 
 /** LocalResults lists the matches in one encrypted chat. It works offline. */
 const LocalResults = ({ hits }: { hits?: readonly FoundMessage[] }) => (
@@ -181,7 +186,7 @@ const leave = (event: { currentTarget: HTMLAnchorElement }) => {
  */
 function usePlace() {
   const back = route.value.at === 'chats';
-  useLayoutEffect(() => document.querySelector('.dialogs')?.scrollTo(0, 0), [searchText.value, filters.value]);
+  useLayoutEffect(() => document.querySelector('ul.dialogs')?.scrollTo(0, 0), [searchText.value, filters.value]);
   useLayoutEffect(() => {
     if (!back || !left) return;
     document.querySelector<HTMLElement>(`.dialogs [href="${left}"]`)?.focus();

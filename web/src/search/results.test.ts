@@ -6,7 +6,9 @@ let comments = [1, 2, 3];
 const call = vi.fn(async (method: string, { cursor }: { cursor: string }) => {
   const at = Number(cursor); // Each page has one comment.
   const found: FoundMessage[] = [{ conversation_id: 1, seq: 1, thread_id: 2, comment: comments[at] }];
-  return method === 'Search.Names' ? {} : { found, cursor: at + 1 < comments.length ? `${at + 1}` : undefined };
+  return method === 'Search.Names' || method === 'MemberDirectory.Search'
+    ? {}
+    : { found, cursor: at + 1 < comments.length ? `${at + 1}` : undefined };
 });
 vi.doMock('../api/socket.ts', () => ({ connected: signal(true), call }));
 vi.doMock('../store/sync.ts', () => ({ onEvent: () => () => {} }));

@@ -6,6 +6,7 @@ import { throttled } from '../api/throttle.ts';
 import type { FoundConversation, FoundMessage, SearchMessagesResponse, SearchFilter } from '@kith/sdk/types';
 import { isEncrypted } from '../store/encrypted.ts';
 import { dialog, replacePeople } from '../store/state.ts';
+import { searchDirectory } from '../people/directory.ts';
 import { onEvent, type SyncEvent } from '../store/sync.ts';
 import { serverNow } from '../store/time.ts';
 import { debounceMs } from '../i18n/search.ts';
@@ -57,11 +58,13 @@ class Search {
 
   first = (named: boolean) =>
     this.show(async () => {
-      const [names, { found = [], ...page }] = await Promise.all([
-        namesFor(named ? this.filter.words : ''),
+      const words = named ? this.filter.words : '';
+      const [{ people, conversations }, members, { found = [], ...page }] = await Promise.all([
+        namesFor(words),
+        words ? searchDirectory(words, () => current !== this) : [],
         this.page(''),
       ]);
-      return { ...names, ...page, hits: found };
+      return { people: [...new Set([...people, ...members])], conversations, ...page, hits: found };
     });
 
   next = (cursor: string) =>

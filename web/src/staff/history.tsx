@@ -1,10 +1,11 @@
 // The evidence and history of a case, shown as a chat.
 
 import { useSignal } from '@preact/signals';
+import type { ComponentChildren } from 'preact';
 import type { CaseEntry } from '@kith/sdk/types';
 import type { LoadedCase } from '../cases/api.ts';
 import { CaseBubble } from '../cases/bubble.tsx';
-import { EvidenceContent } from '../cases/evidence.tsx';
+import { CaseAttachments, EvidenceContent } from '../cases/evidence.tsx';
 import { joinLabels, label } from '../cases/labels.ts';
 import { strings as common } from '../cases/strings.ts';
 import { t } from '../i18n/index.ts';
@@ -57,13 +58,24 @@ export function CaseHistory({ case: c, entries }: LoadedCase) {
       {entries
         .filter((e) => !e.evidence)
         .map((entry) => (
-          <Entry key={entry.seq} {...entry} />
+          <Entry key={entry.seq} {...entry}>
+            {entry.attachments && <CaseAttachments attachments={entry.attachments} caseId={c.id!} cover={cover} />}
+          </Entry>
         ))}
     </>
   );
 }
 
-function Entry({ type, author, text, at, reason, decision, staff_only }: CaseEntry) {
+function Entry({
+  type,
+  author,
+  text,
+  at,
+  reason,
+  decision,
+  staff_only,
+  children,
+}: CaseEntry & { children: ComponentChildren }) {
   const Details = type !== 'REJECTION' && decision && outcomes[decision.outcome!]?.Details;
   const title = joinLabels(
     actorName(author),
@@ -81,6 +93,7 @@ function Entry({ type, author, text, at, reason, decision, staff_only }: CaseEnt
       outgoing={type !== 'MESSAGE' && type !== 'REPORT'}
       variant={internal ? 'internal' : undefined}
     >
+      {children}
       {Details && (
         <div>
           <Details decision={decision} />

@@ -1,6 +1,7 @@
 // Replaces the chat list while the user has no chats.
 
 import { openNewChat, Row } from '../dialogs/list.tsx';
+import { invitations } from '../groups/invitations.ts';
 import { t } from '../i18n/index.ts';
 import { navigate, toTribe } from '../route.ts';
 import { requests } from '../store/state.ts';
@@ -17,11 +18,22 @@ const maxRequests = 3;
 export function GetStarted() {
   return (
     <div class="get-started scroll">
-      <div class="nothing">
-        <Icon name="chats" />
-        <h2>{t.noChats}</h2>
-        <p class="small soft">{strings.getStarted}</p>
-      </div>
+      {requests.value.length > 0 && (
+        <ul class="dialogs" {...rovingTabIndex}>
+          {requests.value.slice(0, maxRequests).map((d) => (
+            <li key={d.conversation_id}>
+              <Row dialog={d} />
+            </li>
+          ))}
+        </ul>
+      )}
+      {!requests.value.length && !invitations.value.length && (
+        <div class="nothing">
+          <Icon name="chats" />
+          <h2>{t.noChats}</h2>
+          <p class="small soft">{strings.getStarted}</p>
+        </div>
+      )}
       <ul class="rows">
         <ActionRow
           icon="search"
@@ -51,18 +63,6 @@ export function GetStarted() {
           />
         )}
       </ul>
-      {requests.value.length > 0 && (
-        <>
-          <h2 class="small soft">{t.requests}</h2>
-          <ul class="dialogs" {...rovingTabIndex}>
-            {requests.value.slice(0, maxRequests).map((d) => (
-              <li key={d.conversation_id}>
-                <Row dialog={d} />
-              </li>
-            ))}
-          </ul>
-        </>
-      )}
     </div>
   );
 }

@@ -20,8 +20,10 @@ export const tribes = computed(() => dialogsIn(dialogs.value.values(), 'tribes')
 /** requests lists message requests from strangers, excluding chats with no messages. */
 export const requests = computed(() => dialogsIn(dialogs.value.values(), 'requests').filter((d) => d.state?.last));
 
-/** unread is the number of unread chats that are not muted. */
-export const unread = computed(() => chats.value.filter((d) => isUnread(d) && !isMuted(d)).length);
+/** unread is the number of unread chats and message requests that are not muted. */
+export const unread = computed(
+  () => [...chats.value, ...requests.value].filter((d) => isUnread(d) && !isMuted(d)).length,
+);
 
 /** visiting is the public chat that the user is reading without having joined it, if any. */
 export const visiting = signal<Dialog | undefined>(undefined);

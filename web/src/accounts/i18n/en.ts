@@ -1,5 +1,9 @@
 export const en = {
-  invitedToChat: 'You’ve been invited to a chat. Sign in or create an account to join.',
+  invitedToChat: (name?: string) =>
+    `You’ve been invited to ${name ? 'this' : 'a'} chat. Sign in or create an account to join.`,
+  invitedByPerson: (name?: string) =>
+    `${name ? `${name} invited you to chat` : 'You’ve been invited'}. Sign in or create an account to continue.`,
+  invalidInvite: 'This invite link no longer works. Ask for a new one, or sign in.',
   signInOrUp: 'Sign in or create an account.',
   mail: 'email',
   phone: 'phone',

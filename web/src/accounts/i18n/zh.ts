@@ -1,7 +1,9 @@
 import type { Strings } from './en.ts';
 
 export const zh: Strings = {
-  invitedToChat: '你受邀加入一个聊天。登录或创建账号即可加入。',
+  invitedToChat: (name) => `你受邀加入${name ? '此' : '一个'}聊天。登录或创建账号即可加入。`,
+  invitedByPerson: (name) => `${name ? `${name} 邀请你聊天` : '你收到了邀请'}。登录或创建账号即可继续。`,
+  invalidInvite: '此邀请链接已失效。请索取新链接，或直接登录。',
   signInOrUp: '登录或注册账号。',
   mail: '邮箱',
   phone: '手机号',

@@ -86,6 +86,10 @@ export const en = {
   includeEarlier: 'Include earlier messages',
   includeEarlierHint: 'Up to 5, including your own',
   alsoBlock: (name: string) => `Also block ${name}`,
+  attach: 'Attach files',
+  attachments: 'Attachments',
+  attachmentLimits: (count: number, size: string) => `You can attach ${count} files of up to ${size} each.`,
+  attachmentsToStaff: 'Attachments go only to this server’s staff.',
   sendReport: 'Send report',
   reportSent: 'Report sent. Follow it in Settings > Help and support.',
 };

@@ -86,6 +86,10 @@ export const ru: Strings = {
   includeEarlier: 'Приложить предыдущие сообщения',
   includeEarlierHint: 'Не больше 5, включая ваши',
   alsoBlock: (name) => `Также заблокировать: ${name}`,
+  attach: 'Прикрепить файлы',
+  attachments: 'Вложения',
+  attachmentLimits: (count, size) => `Можно прикрепить не более ${count} файлов размером до ${size}.`,
+  attachmentsToStaff: 'Вложения увидят только сотрудники этого сервера.',
   sendReport: 'Отправить жалобу',
   reportSent: 'Жалоба отправлена. Её статус — в разделе «Настройки > Помощь и поддержка».',
 };

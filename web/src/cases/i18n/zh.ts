@@ -85,6 +85,10 @@ export const zh: Strings = {
   includeEarlier: '附上先前的消息',
   includeEarlierHint: '最多 5 条，包括你发送的消息',
   alsoBlock: (name) => `同时屏蔽${name}`,
+  attach: '添加附件',
+  attachments: '附件',
+  attachmentLimits: (count, size) => `最多可添加 ${count} 个附件，每个不超过 ${size}。`,
+  attachmentsToStaff: '只有此服务器的工作人员能看到附件。',
   sendReport: '提交举报',
   reportSent: '举报已提交，可在“设置 > 帮助与客服”中查看进度。',
 };

@@ -82,6 +82,11 @@ export const en = {
       hint: 'Others can send a follow request',
       says: 'Followers can see your page. Existing followers aren’t affected.',
     },
+    FIND_BY_NAME: {
+      name: 'Find you by name',
+      hint: 'Others don’t see you in the member directory',
+      says: 'This server has a member directory, which lists its users by name. Your username and invite link still work if you leave it.',
+    },
     FIND_BY_NUMBER: {
       name: 'Find you by phone number',
       hint: 'Others can’t find you by your number',
