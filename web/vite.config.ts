@@ -1,7 +1,8 @@
 import process from 'node:process';
 import { fileURLToPath } from 'node:url';
-import { minifySync } from 'vite';
+import { minifySync, type Plugin } from 'vite';
 import { defineConfig } from 'vitest/config';
+import { groups } from './chunks.ts';
 
 /** The server that `npm run dev` proxies API requests to. */
 const server = process.env.KITH ?? 'http://127.0.0.1:8000';
@@ -39,11 +40,31 @@ function shrinkMarkdown(code: string, id: string) {
     .replace(/^import .*(mdurl|punycode) from .*$/gm, 'const $1 = {};');
 }
 
+/**
+ * forbidTopLevelAwait fails the build if a module awaits outside a function. WebKit resolves a second import of
+ * such a module before the module has finished running (WebKit bug 242740).
+ */
+const forbidTopLevelAwait = (): Plugin => ({
+  name: 'forbid-top-level-await',
+  moduleParsed({ id, code }) {
+    if (code?.includes('await') && awaits(this.parse(code))) this.error(`${id} has a top-level await`);
+  },
+});
+
+/** awaits reports whether a syntax tree awaits outside a function. */
+function awaits(node: unknown): boolean {
+  if (!node || typeof node !== 'object') return false;
+  const { type = '', kind, await: isForAwait } = node as { type?: string; kind?: string; await?: boolean };
+  if (type.includes('Function')) return false;
+  return type === 'AwaitExpression' || kind === 'await using' || isForAwait || Object.values(node).some(awaits);
+}
+
 // The output of `make web` is committed and embedded in the server. The service worker has a fixed file
 // name, because browsers check that URL for updates. It reads files.json to find the assets to cache for
 // offline use.
 export default defineConfig({
   plugins: [
+    forbidTopLevelAwait(),
     { name: 'first-paint', transformIndexHtml: { order: 'post', handler: waitForColours } },
     { name: 'shrink-centrifuge', apply: 'build', transform: shrinkCentrifuge },
     { name: 'shrink-markdown', apply: 'build', transform: shrinkMarkdown },
@@ -56,7 +77,11 @@ export default defineConfig({
   },
   oxc: { jsx: { runtime: 'automatic', importSource: 'preact' } },
   // The server recognizes the encryption worker by its name, and lets only it compile WebAssembly.
-  worker: { format: 'es', rollupOptions: { output: { entryFileNames: 'assets/encryption-worker-[hash].js' } } },
+  worker: {
+    format: 'es',
+    plugins: () => [forbidTopLevelAwait()],
+    rollupOptions: { output: { entryFileNames: 'assets/encryption-worker-[hash].js' } },
+  },
   build: {
     target: ['chrome123', 'firefox121', 'safari17.5'],
     manifest: 'files.json',
@@ -64,22 +89,14 @@ export default defineConfig({
     chunkSizeWarningLimit: 600, // LiveKit's client has 550 KB.
     modulePreload: { polyfill: false },
     rollupOptions: {
+      checks: { ineffectiveDynamicImport: false, pluginTimings: false }, // It still defers running the module.
       input: { main: 'index.html', worker: 'src/worker.ts' },
       output: {
         entryFileNames: (chunk) => (chunk.name === 'worker' ? 'worker.js' : 'assets/[name]-[hash].js'),
-        // Chunk names are short because the initial bundle lists nearly all of them. The k prefix avoids a
-        // leading _, which go:embed skips. The H3, LiveKit and portal chunks are named so that the service
-        // worker can identify them.
         chunkFileNames: (chunk) =>
-          chunk.facadeModuleId?.includes('/src/portal/')
-            ? 'assets/portal-[hash:7].js'
-            : /^(first|h3-js|sfu)/.test(chunk.name)
-              ? 'assets/[name]-[hash].js'
-              : 'assets/k[hash:7].js',
-        // Put all startup code in one chunk, which compresses better than many small ones.
-        codeSplitting: {
-          groups: [{ name: 'first', tags: ['$initial'], test: (id) => !/\/src\/(worker|push\/notify)\.ts$/.test(id) }],
-        },
+          `assets/${chunk.facadeModuleId?.includes('/src/import/') ? 'import' : '[name]'}-[hash].js`,
+        codeSplitting: { groups },
+        strictExecutionOrder: true, // A module runs when it is imported, not when its file loads.
       },
     },
   },
@@ -90,6 +107,7 @@ export default defineConfig({
   test: {
     include: ['src/**/*.test.ts', '../sdk/typescript/src/**/*.test.{ts,mjs}'],
     environment: 'node',
+    setupFiles: 'src/i18n/test-setup.ts',
     maxWorkers: '100%', // The default leaves one core idle.
     testTimeout: 60_000,
   }, // Tests with huge inputs must pass on a busy machine.

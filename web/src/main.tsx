@@ -11,7 +11,6 @@ import { callsLoaded } from './calls/entry.ts';
 import { staffRoles, unreadCases } from './cases/state.ts';
 import { reminderDue } from './catchup/entry.ts';
 import { startDiagnostics } from './diagnostics/entry.ts';
-import { startEncryption } from './encryption/start.ts';
 import { ignoreImeKeys } from './ui/ime.ts';
 import { handleShortcut } from './shortcuts.ts';
 import { Chats } from './dialogs/list.tsx';
@@ -22,7 +21,7 @@ import { listenForLongPress } from './ui/long-press.ts';
 import { Icon, Logo } from './ui/icons.tsx';
 import { closeMenu, Menu } from './ui/menu.tsx';
 import { Lazy } from './ui/lazy.tsx';
-import { closeSheet, SheetHost } from './ui/sheet.tsx';
+import { closeSheetOnBack, SheetHost } from './ui/sheet.tsx';
 import { ownSanctions } from './sanctions/state.ts';
 import { StatusBanner, Toast } from './banner.tsx';
 import { guardFirstClick } from './ui/clickjacking.ts';
@@ -34,12 +33,10 @@ import { unreadPersonNotices } from './people/notices.ts';
 import { incomingFriendRequests } from './people/pending-friends.ts';
 import './profiles/appearance.ts';
 import './profiles/export-state.ts';
-import { startPresence as beginPresence } from './profiles/presence.ts';
-import { startPush } from './push/entry.ts';
 import { readRoute, route, toAsk, toNearby, toPerson, toSettings, toStaff, toTribe } from './route.ts';
 import { isAssistant, isMuted } from './store/dialog.ts';
 import { dialogs, me, nameOf, person, tribes, unread } from './store/state.ts';
-import { startSync } from './store/sync.ts';
+import { startSession } from './start-session.ts';
 import { language, formatNumber, preferredLanguage, setLanguage, t } from './i18n/index.ts';
 import { unreadNotices } from './tribes/activity.ts';
 
@@ -254,8 +251,7 @@ async function begin() {
   const linked = location.hash.length > 2;
   const signedIn = await followLink();
   const who = session();
-  beginPresence();
-  if (who) await startSync(who).then(startEncryption).then(startPush);
+  if (who) await startSession(who);
   render(<App />, document.getElementById('kith')!);
   startDiagnostics();
   guardFirstClick(linked && (!signedIn || route.value.at !== 'chats'));
@@ -263,13 +259,10 @@ async function begin() {
 
 ignoreImeKeys();
 listenForLongPress();
+closeSheetOnBack();
 if (!inPortal) addEventListener('keydown', handleShortcut);
 addEventListener('hashchange', async (event) => {
   closeMenu();
   if (await followLink(new URL(event.oldURL).hash)) location.reload(); // A sign-in link was opened in the running app.
 });
-globalThis.navigation?.addEventListener('navigate', (event) => {
-  if (event.navigationType === 'traverse') closeSheet();
-});
 void begin();
-if (import.meta.env.PROD && !inPortal && 'serviceWorker' in navigator) void import('./offline.ts');

@@ -29,19 +29,29 @@ interface ManifestEntry {
   assets?: string[];
 }
 
+/** Only locations, imports, encryption, larger calls and the developer portal need these files. */
+const rarelyUsed = /^assets\/(h3-js|leaflet|layers|marker|towns|sfu|livekit|portal|import)|\.wasm$/;
+
+/** languageOf returns the language that a file is for, if it is only for one. */
+const languageOf = (name: string) => (name.startsWith('assets/hanzi') ? 'zh' : /^assets\/(en|ru|zh)-/.exec(name)?.[1]);
+
+/** fill caches the files that the user is likely to need offline. The others are cached on first use. */
 async function fill() {
   const files = Object.values((await (await fetch('/files.json')).json()) as Record<string, ManifestEntry>);
   const names = new Set(
     files.flatMap((f) => [f.file, ...(f.css ?? []), ...(f.assets ?? [])]).filter((name) => name.startsWith('assets/')),
   );
+  const language = new URLSearchParams(location.search).get('language');
   const cache = await caches.open(place);
-  // Only locations, encryption, larger calls and the developer portal need these files. They are cached on first use.
-  const wanted = [...names].filter((name) => !/^assets\/(h3-js|towns|sfu|livekit|portal)|\.wasm$/.test(name));
-  await cache.addAll([page, ...wanted.map((name) => `/${name}`)]);
-  for (const old of await cache.keys()) {
-    const { pathname } = new URL(old.url);
-    if (pathname.startsWith('/assets/') && !names.has(pathname.slice(1))) await cache.delete(old);
-  }
+  const cached = (await cache.keys()).map((request) => new URL(request.url).pathname.slice(1));
+  const missing = [...names].filter(
+    (name) => !cached.includes(name) && !rarelyUsed.test(name) && (languageOf(name) ?? language) === language,
+  );
+  await cache.addAll([page, ...missing.map((name) => `/${name}`)]);
+  const tabs = await worker.clients.matchAll({ type: 'window', includeUncontrolled: true });
+  const outdated = cached.filter((name) => name.startsWith('assets/') && !names.has(name));
+  // Another tab may still run the previous build, whose files the server no longer has.
+  if (tabs.length <= 1) await Promise.all(outdated.map((name) => cache.delete(`/${name}`)));
   await worker.skipWaiting();
 }
 

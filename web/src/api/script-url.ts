@@ -7,5 +7,5 @@ interface Policies {
 const rules = { createScriptURL: (url: string) => url };
 const policy = (self as unknown as { trustedTypes?: Policies }).trustedTypes?.createPolicy('worker', rules) ?? rules;
 
-/** trustedScriptUrl marks a URL as safe to run. Pass only constants. */
+/** trustedScriptUrl marks a URL as safe to run. Never pass it user input. */
 export const trustedScriptUrl = (url: string) => policy.createScriptURL(url);

@@ -1,7 +1,7 @@
-// Lazily loads the strings for the catch-up and reminder screens in the current language.
+// The strings for the catch-up and reminder screens, in the current language.
 
-import { loadStrings } from '../i18n/load.ts';
+import { stringsOf } from '../i18n/strings.ts';
 import './catchup.css';
 import type { Strings } from './i18n/en.ts';
 
-export const strings = await loadStrings<Strings>((next) => import(`./i18n/${next}.ts`));
+export const strings = stringsOf<Strings>('catchup');

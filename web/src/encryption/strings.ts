@@ -1,7 +1,7 @@
-// Lazy-loaded strings for the encryption screens, in the current language.
+// Strings for the encryption screens, in the current language.
 
-import { loadStrings } from '../i18n/load.ts';
+import { stringsOf } from '../i18n/strings.ts';
 import type { Strings } from './i18n/en.ts';
 import './encryption.css';
 
-export const strings = await loadStrings<Strings>((next) => import(`./i18n/${next}.ts`));
+export const strings = stringsOf<Strings>('encryption');

@@ -1,8 +1,8 @@
-// Lazy-loaded strings for groups and their moderation, in the current language.
+// Strings for groups and their moderation, in the current language.
 
-import { loadStrings } from '../i18n/load.ts';
+import { stringsOf } from '../i18n/strings.ts';
 import './groups.css';
 import './moderation.css';
 import type { Strings } from './i18n/en.ts';
 
-export const strings = await loadStrings<Strings>((next) => import(`./i18n/${next}.ts`));
+export const strings = stringsOf<Strings>('groups');

@@ -1,40 +1,26 @@
-// Localized strings and formatters for the initial bundle. Read `t` during rendering, because a language
-// change replaces it and rerenders the app. Lazy-loaded screens import all.ts instead.
+// Localized strings and formatters. The app loads all strings of one language before it renders. Read `t`
+// during rendering, because a language change replaces its values and rerenders the app.
 
 import { signal } from '@preact/signals';
 import { serverNow } from '../store/time.ts';
-import { en, type Text } from './en.ts';
+import type { Text } from './en.ts';
+import type { LazyStrings } from './lazy/en.ts';
+import { loadStrings, stringsOf } from './strings.ts';
 
 export const languages = { en: 'English', ru: 'Русский', zh: '中文' };
 export type Language = keyof typeof languages;
 
-export let t: Text = en;
-
-const words: Record<Language, () => Promise<Text>> = {
-  en: async () => en,
-  ru: async () => (await import('./ru.ts')).ru,
-  zh: async () => (await import('./zh.ts')).zh,
-};
+/** t has the strings that several screens share. */
+export const t = stringsOf<Text & LazyStrings>('');
 
 /** language is the current UI language. */
 export const language = signal<Language>('en');
 
 const place = 'kith-language';
 
-type StringsLoader = (next: Language, first: Text) => Promise<unknown>;
-const later = new Set<StringsLoader>();
-
-/** registerStrings runs a loader for lazy-loaded strings now and on every language change. */
-export function registerStrings(load: StringsLoader) {
-  later.add(load);
-  return load(language.value, t);
-}
-
 /** setLanguage switches the UI language and saves the choice on this device. */
 export async function setLanguage(next: Language) {
-  const first = await words[next]();
-  await Promise.all([...later].map((load) => load(next, first)));
-  t = first;
+  await loadStrings(next);
   document.documentElement.lang = next === 'zh' ? 'zh-Hans' : next;
   language.value = next;
   try {

@@ -1,6 +1,6 @@
-// Lazily loads the strings for the import screen in the current language.
+// The strings for the import screen, in the current language.
 
-import { loadStrings } from '../i18n/load.ts';
+import { stringsOf } from '../i18n/strings.ts';
 import type { Strings } from './i18n/en.ts';
 
-export const strings = await loadStrings<Strings>((next) => import(`./i18n/${next}.ts`));
+export const strings = stringsOf<Strings>('import');

@@ -1,14 +1,14 @@
-// Loads the location strings for the current language.
+// Strings for locations, in the current language.
 
 import { strings as nearby } from '../nearby/strings.ts';
 import { serverNow } from '../store/time.ts';
 import { language, formatDuration } from '../i18n/index.ts';
-import { loadStrings } from '../i18n/load.ts';
+import { stringsOf } from '../i18n/strings.ts';
 import type { Failure } from './sender.ts';
 import { minuteTick } from './shares.ts';
 import type { Strings } from './i18n/en.ts';
 
-export const strings = await loadStrings<Strings>((next) => import(`./i18n/${next}.ts`));
+export const strings = stringsOf<Strings>('location');
 
 export const failureMessage = (failure: Failure) => (failure === 'rough' ? strings.rough : nearby.troubles[failure]);
 

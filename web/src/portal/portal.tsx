@@ -10,7 +10,7 @@ import { unreadCases } from '../cases/state.ts';
 import { language, t } from '../i18n/all.ts';
 import { navigate } from '../route.ts';
 import { me } from '../store/state.ts';
-import { startSync } from '../store/sync.ts';
+import { startSession } from '../start-session.ts';
 import { guardFirstClick } from '../ui/clickjacking.ts';
 import { Icon, Logo, type IconName } from '../ui/icons.tsx';
 import { Lazy } from '../ui/lazy.tsx';
@@ -41,7 +41,7 @@ const currentAppPage = () => appPages.find(({ name }) => name === path.value[2])
 
 export async function startPortal() {
   const current = session();
-  if (current) await startSync(current);
+  if (current) await startSession(current);
   render(<Portal />, document.getElementById('kith')!);
   guardFirstClick(location.hash.length > 2);
 }

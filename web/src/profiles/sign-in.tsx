@@ -13,7 +13,7 @@ import { closeSheet, SheetHost } from '../ui/sheet.tsx';
 import { stopPush } from '../push/entry.ts';
 import { erase, retireWriter } from '../store/persist.ts';
 import { me } from '../store/state.ts';
-import { startSync } from '../store/sync.ts';
+import { startSession } from '../start-session.ts';
 import { t } from '../i18n/all.ts';
 import { deletedRoute, codeRestricted, signInReason } from './close-codes.ts';
 
@@ -84,7 +84,7 @@ export function SignIn({ heading = location.hostname }: { heading?: string }) {
 function enter(next: Session) {
   if (me.value)
     location.reload(); // Clear the previous user's data from memory.
-  else void startSync(next);
+  else void startSession(next);
 }
 
 /** Link is the form for pasting a sign-in link or token. */

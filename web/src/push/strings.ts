@@ -1,7 +1,7 @@
-// Lazy-loaded strings for notification settings, in the current language.
+// Strings for notification settings, in the current language.
 
-import { loadStrings } from '../i18n/load.ts';
+import { stringsOf } from '../i18n/strings.ts';
 import './push.css';
 import type { Strings } from './i18n/en.ts';
 
-export const strings = await loadStrings<Strings>((next) => import(`./i18n/${next}.ts`));
+export const strings = stringsOf<Strings>('push');

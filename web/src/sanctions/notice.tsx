@@ -14,9 +14,12 @@ import './sanctions.css';
 const noticePeriod = 7 * 86_400_000;
 
 const seenKey = 'seen-sanctions';
-/** seenThrough is the time of the newest sanction that the user has viewed on this device. */
-const seenThrough = signal((await load<number>(seenKey)).get(seenKey) ?? 0);
-autosave(seenKey, () => seenThrough.value);
+/** seenThrough is the time of the newest sanction that the user has viewed on this device, once it has loaded. */
+const seenThrough = signal<number | undefined>(undefined);
+void load<number>(seenKey).then((rows) => {
+  seenThrough.value ??= rows.get(seenKey) ?? 0;
+  autosave(seenKey, () => seenThrough.value);
+});
 
 export function SanctionNotice() {
   const all = ownSanctions.value;
@@ -24,7 +27,7 @@ export function SanctionNotice() {
   useEffect(() => {
     if (viewing) seenThrough.value = Math.max(0, ...all.map((s) => s.at!));
   }, [viewing, all]);
-  const since = Math.max(seenThrough.value, serverNow() - noticePeriod);
+  const since = Math.max(seenThrough.value ?? Infinity, serverNow() - noticePeriod);
   const limited = all.some((s) => s.kind === 'LIMITED' && s.state === 'ACTIVE');
   const unseen = all.some(
     (s) => (s.kind === 'REMOVED' || s.kind === 'DELISTED') && s.state !== 'LIFTED' && s.at! > since,

@@ -11,8 +11,8 @@ import { Select } from '../ui/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
 import { lastError } from '../store/outbox.ts';
 import { language, t } from '../i18n/index.ts';
-import { requested } from './state.ts';
-import { fetchOffer, chooseLanguage, targetLanguage, offer, setRequested } from './requests.ts';
+import { requested, targetLanguage } from './state.ts';
+import { fetchOffer, chooseLanguage, offer, setRequested } from './requests.ts';
 import { languageName, strings } from './strings.ts';
 
 /** errorMessage returns an error's message. Network errors have none, so it falls back to "no connection". */

@@ -4,13 +4,10 @@ import { signal } from '@preact/signals';
 import { httpCall } from '../api/http.ts';
 import type { KithError } from '../api/socket.ts';
 import type { TranslateResponse, TranslationCapabilitiesResponse } from '@kith/sdk/types';
-import { load, save } from '../store/persist.ts';
+import { save } from '../store/persist.ts';
 import { onEvent } from '../store/sync.ts';
 import { language } from '../i18n/index.ts';
-import { requested } from './state.ts';
-
-/** targetLanguage is the code of the chosen translation language, or empty if none is chosen. */
-export const targetLanguage = signal((await load<string>('into')).get('into') ?? '');
+import { requested, targetLanguage } from './state.ts';
 
 export function chooseLanguage(code: string) {
   targetLanguage.value = code;

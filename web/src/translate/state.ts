@@ -19,7 +19,12 @@ export const purposes = computed(() => consents.value.map((c) => c.purpose));
  * transcripts, and "<conversation>" for all incoming messages in a chat. Only chat keys are persisted.
  */
 export const requested = signal<readonly string[]>([]);
-void load<string[]>('translated').then((kept) => {
+
+/** targetLanguage is the code of the chosen translation language, or empty if none is chosen. */
+export const targetLanguage = signal('');
+
+void Promise.all([load<string>('into'), load<string[]>('translated')]).then(([into, kept]) => {
+  targetLanguage.value ||= into.get('into') ?? '';
   requested.value = [...requested.value, ...(kept.get('translated') ?? [])];
 });
 

@@ -8,7 +8,8 @@ import { captionOf } from '../files/content.ts';
 import { Icon } from '../ui/icons.tsx';
 import { t } from '../i18n/index.ts';
 import { errorMessage, toggle } from './consent.tsx';
-import { fetchResult, targetLanguage, results } from './requests.ts';
+import { fetchResult, results } from './requests.ts';
+import { targetLanguage } from './state.ts';
 import './translate.css';
 import { languageName, strings } from './strings.ts';
 

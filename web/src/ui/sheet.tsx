@@ -1,6 +1,6 @@
-// Sheets are modal dialogs. Only one is open at a time, and Esc closes it.
+// Sheets are modal dialogs. Only one is open at a time, and Esc or the browser's Back button closes it.
 
-import { signal } from '@preact/signals';
+import { effect, signal } from '@preact/signals';
 import type { ComponentChildren, ComponentType } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import { hasInteracted } from './clickjacking.ts';
@@ -32,6 +32,28 @@ export const openSheet = (what: ComponentType) => {
 export const closeSheet = () => {
   opened.value = undefined;
 };
+
+/**
+ * closeSheetOnBack adds a history entry for an open sheet, so that Back closes the sheet and stays on the page.
+ * Closing a sheet in another way leaves its entry, because removing it would race with navigation. Back skips it.
+ */
+export function closeSheetOnBack() {
+  const isSheetEntry = () => Boolean(history.state?.sheet);
+  let sheetUrl = isSheetEntry() ? location.href : undefined; // Set while a sheet's entry is the current one.
+  const addEntry = () => {
+    if (!opened.value || isSheetEntry()) return;
+    history.pushState({ sheet: true }, '');
+    sheetUrl = location.href;
+  };
+  effect(addEntry);
+  addEventListener('popstate', (event) => {
+    const leftSheetEntry = !isSheetEntry() && location.href === sheetUrl;
+    sheetUrl = isSheetEntry() ? location.href : undefined;
+    if (leftSheetEntry && !opened.value) history.back();
+    else if (leftSheetEntry || event.state?.sheet) closeSheet();
+    else addEntry(); // The page behind the sheet has changed.
+  });
+}
 
 /** SheetHost renders the open sheet. Mount it once per page. */
 export function SheetHost() {

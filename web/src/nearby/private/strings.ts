@@ -1,7 +1,6 @@
-// Loads the private place strings. They are split from the Nearby strings to keep that bundle small,
-// because group details and location messages also load it.
+// The strings for private places, in the current language.
 
-import { loadStrings } from '../../i18n/load.ts';
+import { stringsOf } from '../../i18n/strings.ts';
 import type { Strings } from './i18n/en.ts';
 
-export const strings = await loadStrings<Strings>((next) => import(`./i18n/${next}.ts`));
+export const strings = stringsOf<Strings>('nearby/private');
