@@ -1244,9 +1244,12 @@ func (x *SendEnvelopesRequest) GetConversationId() uint64 {
 }
 
 type SendEnvelopesResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Missing       []*DeviceAddress       `protobuf:"bytes,1,rep,name=missing,proto3" json:"missing,omitempty"` // Addresses that do not exist. Fetch the user's keys again.
-	Full          []*DeviceAddress       `protobuf:"bytes,2,rep,name=full,proto3" json:"full,omitempty"`       // Mailboxes that had no room for an envelope. Try again later.
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Missing []*DeviceAddress       `protobuf:"bytes,1,rep,name=missing,proto3" json:"missing,omitempty"` // Addresses that do not exist. Fetch the user's keys again.
+	Full    []*DeviceAddress       `protobuf:"bytes,2,rep,name=full,proto3" json:"full,omitempty"`       // Mailboxes that had no room for an envelope. Try again later.
+	// Users who did not get their envelopes, because they must first accept or answer an ordinary message from the
+	// caller. Like a message request, this reveals no block.
+	NeedsRequest  []string `protobuf:"bytes,3,rep,name=needs_request,json=needsRequest,proto3" json:"needs_request,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1291,6 +1294,13 @@ func (x *SendEnvelopesResponse) GetMissing() []*DeviceAddress {
 func (x *SendEnvelopesResponse) GetFull() []*DeviceAddress {
 	if x != nil {
 		return x.Full
+	}
+	return nil
+}
+
+func (x *SendEnvelopesResponse) GetNeedsRequest() []string {
+	if x != nil {
+		return x.NeedsRequest
 	}
 	return nil
 }
@@ -1368,6 +1378,7 @@ type DeliverEnvelopesResponse struct {
 	Missing         []string               `protobuf:"bytes,1,rep,name=missing,proto3" json:"missing,omitempty"`
 	Full            []string               `protobuf:"bytes,2,rep,name=full,proto3" json:"full,omitempty"`
 	NotifyDeviceIds []string               `protobuf:"bytes,3,rep,name=notify_device_ids,json=notifyDeviceIds,proto3" json:"notify_device_ids,omitempty"`
+	NeedsRequest    bool                   `protobuf:"varint,4,opt,name=needs_request,json=needsRequest,proto3" json:"needs_request,omitempty"` // As in SendEnvelopesResponse.
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -1421,6 +1432,13 @@ func (x *DeliverEnvelopesResponse) GetNotifyDeviceIds() []string {
 		return x.NotifyDeviceIds
 	}
 	return nil
+}
+
+func (x *DeliverEnvelopesResponse) GetNeedsRequest() bool {
+	if x != nil {
+		return x.NeedsRequest
+	}
+	return false
 }
 
 type ReadMailboxRequest struct {
@@ -2386,19 +2404,21 @@ const file_actors_feature_keys_keys_proto_rawDesc = "" +
 	"\x06notify\x18\x05 \x01(\bR\x06notify\"x\n" +
 	"\x14SendEnvelopesRequest\x127\n" +
 	"\tenvelopes\x18\x01 \x03(\v2\x19.kith.v1.OutgoingEnvelopeR\tenvelopes\x12'\n" +
-	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\"u\n" +
+	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\"\x9a\x01\n" +
 	"\x15SendEnvelopesResponse\x120\n" +
 	"\amissing\x18\x01 \x03(\v2\x16.kith.v1.DeviceAddressR\amissing\x12*\n" +
-	"\x04full\x18\x02 \x03(\v2\x16.kith.v1.DeviceAddressR\x04full\"\xa0\x01\n" +
+	"\x04full\x18\x02 \x03(\v2\x16.kith.v1.DeviceAddressR\x04full\x12#\n" +
+	"\rneeds_request\x18\x03 \x03(\tR\fneedsRequest\"\xa0\x01\n" +
 	"\x17DeliverEnvelopesRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x127\n" +
 	"\tenvelopes\x18\x02 \x03(\v2\x19.kith.v1.OutgoingEnvelopeR\tenvelopes\x12\x1b\n" +
 	"\tkeys_only\x18\x03 \x01(\bR\bkeysOnly\x12\x16\n" +
-	"\x06member\x18\x04 \x01(\bR\x06member\"t\n" +
+	"\x06member\x18\x04 \x01(\bR\x06member\"\x99\x01\n" +
 	"\x18DeliverEnvelopesResponse\x12\x18\n" +
 	"\amissing\x18\x01 \x03(\tR\amissing\x12\x12\n" +
 	"\x04full\x18\x02 \x03(\tR\x04full\x12*\n" +
-	"\x11notify_device_ids\x18\x03 \x03(\tR\x0fnotifyDeviceIds\".\n" +
+	"\x11notify_device_ids\x18\x03 \x03(\tR\x0fnotifyDeviceIds\x12#\n" +
+	"\rneeds_request\x18\x04 \x01(\bR\fneedsRequest\".\n" +
 	"\x12ReadMailboxRequest\x12\x18\n" +
 	"\aaddress\x18\x01 \x01(\tR\aaddress\"\xa6\x02\n" +
 	"\x13ReadMailboxResponse\x12?\n" +

@@ -46,7 +46,19 @@ func follows(v *entity.View, yield func(entity.Subscription) bool) {
 // HasDirect reports whether the user has an open direct conversation with other that the user started or
 // replied in. If so, other counts as an acquaintance.
 func HasDirect(v *entity.View, other entity.Caller) bool {
+	d := answeredDirect(v, other)
+	return d != nil && d.Side == pb.Side_SIDE_UNSPECIFIED
+}
+
+// HasAnswered is like HasDirect, but is also true if the user has since closed the conversation with a block.
+func HasAnswered(v *entity.View, other entity.Caller) bool { return answeredDirect(v, other) != nil }
+
+// answeredDirect returns the user's direct conversation with other if the user has taken part in it, or nil.
+func answeredDirect(v *entity.View, other entity.Caller) *pb.Dialog {
 	account, _ := Accounts.Get(v)
 	d, ok := Dialogs.Get(v, pb.DialogKey{Conversation: v.DirectNumber(account.GetUserId(), other.User)})
-	return ok && !d.Left && !d.Silent && d.Side == pb.Side_SIDE_UNSPECIFIED && d.Peer == other.User
+	if !ok || d.Left || d.Silent || d.Peer != other.User {
+		return nil
+	}
+	return d
 }

@@ -21,6 +21,7 @@ import {
   showsLinkCode,
   twoUsers,
 } from './encryption-actions.mjs';
+import { useEncryption } from './encryption-fixture.mjs';
 import { until } from './fixture.mjs';
 import { sampleAudio, sampleImage, sampleVideo } from './samples.mjs';
 
@@ -211,3 +212,23 @@ browserTest(
     await phone.sees('after the reset');
   },
 );
+
+browserTest('encryption screens: a secret chat opens at once, and says what it is waiting for', async (fixture) => {
+  await useEncryption(fixture);
+  const [ann, bob] = [await fixture.person('Ann'), await fixture.apiUser('Bob')];
+  const { conversation_id } = await ann.call('Directs.Open', { user_id: bob.id });
+  await ann.opens('Bob');
+  await choosesInChatMenu(ann, 'Start secret chat');
+  await ann.page.getByText('Bob has no device set up for encryption').waitFor();
+  await ann.writes('for your eyes only');
+
+  const bobs = await fixture.device(bob, 'browser');
+  await ann.page.getByText('Send them an ordinary message first').waitFor();
+  await fixture.screenshot(ann, 'secret-chat-needs-request');
+  await button(ann.page, 'Open ordinary chat').click();
+  await ann.page.getByText('You can send 3 more messages before they accept.').waitFor();
+  await ann.writes('It is me');
+  await ann.page.getByText('You can send 2 more messages').waitFor();
+  await bob.call('Directs.Accept', { conversation_id });
+  await bobs.row('for your eyes only').waitFor();
+});

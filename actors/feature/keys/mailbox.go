@@ -38,6 +38,7 @@ func deliver(tx *entity.Tx, req *pb.DeliverEnvelopesRequest) (*pb.DeliverEnvelop
 		}
 		switch admitted, passOnly := admits(tx, req, e); {
 		case !admitted:
+			resp.NeedsRequest = !req.KeysOnly && needsRequest(tx)
 		case !appendEnvelope(tx, e.Address, &pb.Envelope{Body: e.Body, Day: today(tx), KeysOnly: req.KeysOnly, PassOnly: passOnly}):
 			resp.Full = append(resp.Full, e.Address)
 		case e.Notify && !req.KeysOnly:
@@ -58,11 +59,21 @@ func admits(tx *entity.Tx, req *pb.DeliverEnvelopesRequest, e *pb.OutgoingEnvelo
 	sender := user.Requester{Caller: tx.Caller(), Acquainted: user.HasDirect(&tx.View, tx.Caller())}
 	decision := user.May(tx, sender, pb.PrivacyAction_SEND_MESSAGE)
 	overridable := decision.Reason != pb.Reason_BLOCKED && decision.Reason != pb.Reason_MINOR
-	limited := sender.Limited && sender.Ref() != tx.Self() && !sender.Acquainted && !user.HasContact(tx, sender.Caller)
-	if decision.Allowed && !limited {
+	if decision.Allowed && !isLimitedStranger(tx, sender) {
 		return true, false
 	}
 	return overridable && hmac.Equal(e.Pass, passFor(tx, e.Address, sender.User)), true
+}
+
+// needsRequest reports whether the caller would be refused even without a block or an exception, which must
+// stay undetectable.
+func needsRequest(tx *entity.Tx) bool {
+	sender := user.Requester{Caller: tx.Caller(), Acquainted: user.HasAnswered(&tx.View, tx.Caller())}
+	return !user.MayIgnoringOverrides(tx, sender, pb.PrivacyAction_SEND_MESSAGE) || isLimitedStranger(tx, sender)
+}
+
+func isLimitedStranger(tx *entity.Tx, sender user.Requester) bool {
+	return sender.Limited && sender.Ref() != tx.Self() && !sender.Acquainted && !user.HasContact(tx, sender.Caller)
 }
 
 // appendEnvelope stores an envelope and wakes its device. It returns false if the mailbox is full.

@@ -122,6 +122,9 @@ func (s *Service) send(ctx context.Context, caller entity.Caller, req *pb.SendEn
 			return nil, err
 		}
 		resp.Missing, resp.Full = appendAddresses(resp.Missing, user, result.Missing), appendAddresses(resp.Full, user, result.Full)
+		if result.NeedsRequest {
+			resp.NeedsRequest = append(resp.NeedsRequest, user)
+		}
 		for _, device := range result.NotifyDeviceIds {
 			s.Notify(caller.Tenant, user, device)
 		}

@@ -965,7 +965,10 @@ type SendEnvelopesResponse struct {
 	// Addresses that do not exist. Fetch the user's keys again.
 	Missing []*DeviceAddress `protobuf:"bytes,1,rep,name=missing,proto3" json:"missing,omitempty"`
 	// Mailboxes that had no room for an envelope. Try again later.
-	Full          []*DeviceAddress `protobuf:"bytes,2,rep,name=full,proto3" json:"full,omitempty"`
+	Full []*DeviceAddress `protobuf:"bytes,2,rep,name=full,proto3" json:"full,omitempty"`
+	// Users who did not get their envelopes, because they must first accept or answer an ordinary message from the
+	// caller. Like a message request, this reveals no block.
+	NeedsRequest  []string `protobuf:"bytes,3,rep,name=needs_request,json=needsRequest,proto3" json:"needs_request,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1010,6 +1013,13 @@ func (x *SendEnvelopesResponse) GetMissing() []*DeviceAddress {
 func (x *SendEnvelopesResponse) GetFull() []*DeviceAddress {
 	if x != nil {
 		return x.Full
+	}
+	return nil
+}
+
+func (x *SendEnvelopesResponse) GetNeedsRequest() []string {
+	if x != nil {
+		return x.NeedsRequest
 	}
 	return nil
 }
@@ -1595,10 +1605,11 @@ const file_kith_api_v1_keys_proto_rawDesc = "" +
 	"\x06notify\x18\x05 \x01(\bR\x06notify\"|\n" +
 	"\x14SendEnvelopesRequest\x12;\n" +
 	"\tenvelopes\x18\x01 \x03(\v2\x1d.kith.api.v1.OutgoingEnvelopeR\tenvelopes\x12'\n" +
-	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\"}\n" +
+	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\"\xa2\x01\n" +
 	"\x15SendEnvelopesResponse\x124\n" +
 	"\amissing\x18\x01 \x03(\v2\x1a.kith.api.v1.DeviceAddressR\amissing\x12.\n" +
-	"\x04full\x18\x02 \x03(\v2\x1a.kith.api.v1.DeviceAddressR\x04full\".\n" +
+	"\x04full\x18\x02 \x03(\v2\x1a.kith.api.v1.DeviceAddressR\x04full\x12#\n" +
+	"\rneeds_request\x18\x03 \x03(\tR\fneedsRequest\".\n" +
 	"\x12ReadMailboxRequest\x12\x18\n" +
 	"\aaddress\x18\x01 \x01(\tR\aaddress\"\xaa\x02\n" +
 	"\x13ReadMailboxResponse\x12C\n" +

@@ -1361,8 +1361,8 @@ var KeysGet = Method[GetKeysRequest, GetKeysResponse]{MethodInfo{Name: "Keys.Get
 var KeysClaim = Method[ClaimKeysRequest, ClaimKeysResponse]{MethodInfo{Name: "Keys.Claim", HTTPOnly: true}}
 
 // MailboxSend appends up to 100 envelopes to their mailboxes, within the 64 KiB limit of a request. If a recipient does not accept
-// messages from the caller, the call succeeds but delivers nothing to them. A retry can deliver an envelope
-// twice.
+// messages from the caller, the call succeeds but delivers nothing to them; see `needs_request`. A retry can deliver an
+// envelope twice.
 //
 // HTTP only.
 var MailboxSend = Method[SendEnvelopesRequest, SendEnvelopesResponse]{MethodInfo{Name: "Mailbox.Send", HTTPOnly: true}}

@@ -1360,8 +1360,8 @@ export interface Methods {
   'Keys.Claim': [ClaimKeysRequest, ClaimKeysResponse];
   /**
    * Send appends up to 100 envelopes to their mailboxes, within the 64 KiB limit of a request. If a recipient does not accept
-   * messages from the caller, the call succeeds but delivers nothing to them. A retry can deliver an envelope
-   * twice.
+   * messages from the caller, the call succeeds but delivers nothing to them; see `needs_request`. A retry can deliver an
+   * envelope twice.
    */
   'Mailbox.Send': [SendEnvelopesRequest, SendEnvelopesResponse];
   /**
@@ -10348,6 +10348,11 @@ export interface SendEnvelopesResponse {
   missing?: DeviceAddress[];
   /** Mailboxes that had no room for an envelope. Try again later. */
   full?: DeviceAddress[];
+  /**
+   * Users who did not get their envelopes, because they must first accept or answer an ordinary message from the
+   * caller. Like a message request, this reveals no block.
+   */
+  needs_request?: string[];
 }
 
 export interface ReadMailboxRequest {

@@ -1,6 +1,7 @@
 // The parts of the chat screen and the chat list that appear only with encrypted chats.
 
 import type { ComponentChildren } from 'preact';
+import { openDirect } from '../dialogs/direct.ts';
 import { formatDuration, formatList, t } from '../i18n/all.ts';
 import { strings as peopleStrings } from '../people/strings.ts';
 import { toSettings } from '../route.ts';
@@ -96,6 +97,14 @@ export function SendingNotice({ dialog: d }: { dialog: Dialog }) {
       </Notice>
     );
   if (changed || block?.reason === 'identity_changed') return <IdentityChanged user={changed ?? users[0]!} />;
+  if (block?.reason === 'needs_request')
+    return (
+      <Notice icon="warn" text={strings.waits.needs_request(names)}>
+        <button class="button main" onClick={() => void openDirect(d.peer!)}>
+          {strings.openOrdinaryChat}
+        </button>
+      </Notice>
+    );
   return block ? <Notice icon="clock" text={strings.waits[block.reason](names)} /> : null;
 }
 

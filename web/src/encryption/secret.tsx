@@ -1,12 +1,14 @@
 // Starts, clears and ends secret chats, and sets their timer.
 
+import { useSignal } from '@preact/signals';
+import { useEffect } from 'preact/hooks';
 import { titleOf } from '../dialogs/list.tsx';
 import { formatDuration, t } from '../i18n/all.ts';
 import { closeChat, navigate, toChat, toSettings } from '../route.ts';
 import type { Dialog } from '../store/dialog.ts';
 import { enqueue, lastError } from '../store/outbox.ts';
 import { openMenu, type MenuPosition } from '../ui/menu.tsx';
-import { closeSheet, confirm } from '../ui/sheet.tsx';
+import { closeSheet, confirm, openSheet, Sheet } from '../ui/sheet.tsx';
 import { chatStates, deviceState, engine } from './state.ts';
 import { strings } from './strings.ts';
 
@@ -19,9 +21,51 @@ export function startSecretChat(user: string) {
   closeSheet();
   if (deviceState.value === 'locked') return navigate(toSettings('encryption'));
   const open = [...chatStates.value.values()].find((c) => c.id < 0 && c.peer === user && c.block?.reason !== 'closed');
-  const start = () => void engine.startSecretChat(user).then((id) => navigate(toChat(id)), showError);
+  const start = () => openSheet(() => <StartingSheet user={user} />);
   if (!open) return start();
   confirm(strings.startAnother, strings.startAnotherSays, strings.start, start, undefined, 'main');
+}
+
+/**
+ * StartingSheet covers the ordinary chat until the secret chat opens, so that the user cannot write in the wrong
+ * one. That takes a moment only while the encryption engine is still loading.
+ */
+function StartingSheet({ user }: { user: string }) {
+  const failure = useSignal('');
+  useEffect(() => {
+    if (failure.value) return;
+    let canceled = false;
+    engine.startSecretChat(user).then(
+      (chat) => {
+        if (canceled) return endSecretChat(chat);
+        closeSheet();
+        navigate(toChat(chat));
+      },
+      (error: Error) => {
+        failure.value = error.message || strings.failed;
+      },
+    );
+    return () => {
+      canceled = true;
+    };
+  }, [failure.value]);
+  const retry = () => {
+    failure.value = '';
+  };
+  return (
+    <Sheet title={t.secretChat}>
+      <p class={failure.value ? 'pad wrong' : 'pad soft'} role="status">
+        {failure.value || strings.starting}
+      </p>
+      {failure.value && (
+        <footer class="ends">
+          <button class="button main" onClick={retry}>
+            {t.tryAgain}
+          </button>
+        </footer>
+      )}
+    </Sheet>
+  );
 }
 
 /** The self-destruct timers on offer, in seconds. */

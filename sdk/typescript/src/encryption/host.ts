@@ -59,6 +59,9 @@ function runWorker(core: Core, options: HostOptions): Promise<void> {
       const forward = () => tell({ type: 'event', event, conversation: event.conversation });
       if (event.type === 'MailboxChanged') throttled(forward, `mailbox ${event.body.address}`);
       else if (event.type === 'RosterChanged' || ownEvents.test(event.type)) forward();
+      const peer = core.store.dialogs.value.get(event.conversation ?? 0)?.peer;
+      // The sender of a message request gets OwnRightsChanged when it is accepted.
+      if (peer && (event.by === peer || event.type === 'OwnRightsChanged')) tell({ type: 'peer-active', user: peer });
     }),
   ];
   return new Promise<void>((resolve, reject) => {

@@ -20,6 +20,7 @@ export type Broadcast = Invocation | Result<string> | { type: 'update'; update: 
 export type ToWorker =
   | { type: 'open'; user: string; name: string }
   | { type: 'connected' | 'behind' }
+  | { type: 'peer-active'; user: string }
   | { type: 'event'; event: Event; conversation?: number }
   | Result<number>;
 

@@ -56,5 +56,6 @@ addEventListener('message', async ({ data }: MessageEvent<ToWorker>) => {
     calls.get(data.id)?.(data);
     calls.delete(data.id);
   } else if (data.type === 'event') (await opened)?.hear(data.event, data.conversation);
+  else if (data.type === 'peer-active') (await opened)?.peerActive(data.user);
   else (await opened)?.[data.type]();
 });

@@ -18,9 +18,11 @@ export const en = {
   ],
   unavailable:
     'The server can’t read this chat, so polls, pins, forwarding, scheduling, link previews, translation and assistants don’t work here. Files can be downloaded for 30 days.',
+  openOrdinaryChat: 'Open ordinary chat',
   waits: {
-    pending: (name: string) =>
-      `Waiting for ${name} to come online. The chat starts only if they accept messages from you.`,
+    pending: (name: string) => `Waiting for ${name} to come online. Your messages will be sent when they do.`,
+    needs_request: (name: string) =>
+      `${name} hasn’t received this invitation. Send them an ordinary message first. This chat starts when they accept or reply.`,
     no_device: (name: string) =>
       `${name} has no device set up for encryption. Your messages will be sent when they do.`,
     mailbox_full: (name: string) => `${name} can’t receive more messages right now. Yours will be sent later.`,

@@ -12,7 +12,8 @@ export type DeviceState = 'unavailable' | 'starting' | 'ready' | 'locked';
 /** SendBlock is the reason that a chat cannot send. Messages wait in the outbox, except after `closed`. */
 export type SendBlock =
   | { reason: 'no_device' | 'identity_changed' | 'mailbox_full'; users: string[] }
-  | { reason: 'pending' | 'closed' }; // Secret chats only.
+  // Secret chats only. With `needs_request`, the other user must first answer an ordinary message.
+  | { reason: 'pending' | 'needs_request' | 'closed' };
 
 /** ChatState describes an encrypted conversation, or a secret chat if its ID is negative. */
 export interface ChatState {
@@ -128,7 +129,10 @@ export interface EngineApi {
   /** Accepts a user's changed identity, which resumes sending. */
   acceptIdentity(user: string): Promise<void>;
 
-  /** Invites a user to a new secret chat, and returns its negative ID. It fails with `peer_has_no_device`. */
+  /**
+   * Invites a user to a new secret chat, and returns its negative ID without waiting for the server. The chat's
+   * `block` says what it is waiting for. It fails with `peer_has_no_device` for the user's own ID.
+   */
   startSecretChat(user: string): Promise<number>;
   /** Ends a secret chat, deletes its messages on both devices, and removes it from this device's chat list. */
   closeSecretChat(chat: number): Promise<void>;

@@ -164,7 +164,7 @@ export class Context {
     if (secret?.state === 'closed') return { reason: 'closed' };
     const changed = (peer ? [peer] : users).filter((user) => this.peers.get(user)?.changed);
     if (changed.length) return { reason: 'identity_changed', users: changed };
-    return secret && secret.state !== 'open' ? { reason: 'pending' } : this.blocks.get(id);
+    return this.blocks.get(id) ?? (secret && secret.state !== 'open' ? { reason: 'pending' } : undefined);
   }
 
   /** emit reports an event in the form that the server uses for unencrypted conversations. */

@@ -17,8 +17,8 @@ import { publicKeyOf } from './payload.ts';
 import { chatState, evidence, search } from './queries.ts';
 import { hide, receiveEvent, scheduleRepair, scheduleSync } from './receive.ts';
 import { repair } from './repair.ts';
-import { closeChat, setTimer, startChat, uncover } from './secret.ts';
-import { scheduleDelivery } from './secret-queue.ts';
+import { closeChat, secretChats, setTimer, startChat, uncover } from './secret.ts';
+import { retryInvitation, scheduleDelivery } from './secret-queue.ts';
 import { refreshMembers } from './send.ts';
 import { Store } from './store.ts';
 
@@ -170,6 +170,11 @@ export class Engine implements EngineApi {
     }
   }
 
+  /** peerActive must be called when a user acts in their direct conversation. They may now accept a secret chat. */
+  peerActive(user: string) {
+    for (const chat of secretChats(this.#ctx)) if (chat.peer === user) retryInvitation(this.#ctx, chat);
+  }
+
   /** hide deletes messages from this device. Unlike the server, it also knows those whose record has expired. */
   async hide({ conversation_id = 0, seqs, through }: MessagesHidden) {
     const chat = this.#ctx.chats.get(conversation_id);
@@ -283,7 +288,10 @@ export class Engine implements EngineApi {
   }
 
   startSecretChat(user: string) {
-    return this.#online((ctx) => startChat(ctx, readyOlm(ctx), user));
+    return this.#online(async (ctx) => {
+      readyOlm(ctx); // Fails unless the device is linked.
+      return startChat(ctx, user);
+    });
   }
 
   closeSecretChat(chat: number) {

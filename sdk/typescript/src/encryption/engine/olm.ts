@@ -263,7 +263,7 @@ export class Olm {
       else missing.push(to.address);
     }
     const failed = await this.#post(envelopes, conversation);
-    return { missing: [...missing, ...failed.missing], full: failed.full };
+    return { missing: [...missing, ...failed.missing], full: failed.full, needsRequest: failed.needsRequest };
   }
 
   /** seal returns an envelope's body. Every envelope passes here, so none goes to an unaccepted identity. */
@@ -274,10 +274,11 @@ export class Olm {
   }
 
   async #post(all: OutgoingEnvelope[], conversation_id?: number) {
-    const failed = { missing: [] as string[], full: [] as string[] };
+    const failed = { missing: [] as string[], full: [] as string[], needsRequest: false };
     for (const envelopes of batches(all)) {
       const reply = await this.#ctx.call('Mailbox.Send', { envelopes, conversation_id });
       for (const why of ['missing', 'full'] as const) failed[why].push(...(reply[why] ?? []).map((d) => d.address!));
+      if (reply.needs_request?.length) failed.needsRequest = true;
     }
     return failed;
   }

@@ -1,5 +1,6 @@
 // Delivers the payloads of secret chats in order, and resends them until they are acknowledged.
 
+import type { SendBlock } from './api.ts';
 import type { Context, Device, SecretChat } from './context.ts';
 import { randomId } from './crypto.ts';
 import { ignoreRefusal } from './errors.ts';
@@ -15,6 +16,9 @@ export interface Queued {
 }
 
 const resendDelay = { first: 10 * second, longest: day };
+
+/** How long to wait after an invitation could not reach the peer. The delay grows with the age of the chat. */
+const blockedDelay = { first: 2 * second, longest: 60 * minute };
 
 /** How long to wait after the other device's mailbox was full. */
 const fullDelay = { first: 2 * second, longest: 5 * minute };
@@ -100,17 +104,35 @@ const passFor = async (ctx: Context, olm: Olm, user_id: string) =>
 
 async function invite(ctx: Context, olm: Olm, chat: SecretChat) {
   const { secret } = chat;
-  if (secret.resendAt <= Date.now()) {
-    await olm.fetchKeys([chat.peer]);
-    const payload = { type: 'invite', pass: await passFor(ctx, olm, chat.peer) };
-    const notify = !secret.attempts;
-    // A device that could not decrypt the invitation has no pass, so it may be unable to say so.
-    if (secret.attempts) await olm.renewSessions(olm.devicesOf(chat.peer)!);
-    await olm.send(olm.devicesOf(chat.peer)!.map((to) => secretEvent(to, secret.id, 0, payload, { notify })));
-    secret.resendAt = Date.now() + backoff(secret.attempts++, resendDelay);
-    ctx.saveChat(chat);
+  if (secret.resendAt > Date.now()) return scheduleDelivery(ctx, chat, secret.resendAt - Date.now());
+  const block = await sendInvitation(ctx, olm, chat);
+  ctx.setBlock(chat, block);
+  if (block) {
+    const waited = Date.now() - secret.since;
+    return scheduleDelivery(ctx, chat, Math.min(blockedDelay.first + waited / 2, blockedDelay.longest));
   }
+  secret.resendAt = Date.now() + backoff(secret.attempts++, resendDelay);
+  ctx.saveChat(chat);
   scheduleDelivery(ctx, chat, secret.resendAt - Date.now());
+}
+
+/** sendInvitation sends `invite` to each of the peer's devices, or returns why it cannot reach them. */
+async function sendInvitation(ctx: Context, olm: Olm, { peer, secret }: SecretChat): Promise<SendBlock | undefined> {
+  await olm.fetchKeys([peer]);
+  const devices = olm.devicesOf(peer) ?? [];
+  if (ctx.peers.get(peer)?.changed) return { reason: 'identity_changed', users: [peer] };
+  if (!devices.length) return { reason: 'no_device', users: [peer] };
+  const payload = { type: 'invite', pass: await passFor(ctx, olm, peer) };
+  const notify = !secret.attempts;
+  // A device that could not decrypt the invitation has no pass, so it may be unable to say so.
+  if (secret.attempts) await olm.renewSessions(devices);
+  const { needsRequest } = await olm.send(devices.map((to) => secretEvent(to, secret.id, 0, payload, { notify })));
+  return needsRequest ? { reason: 'needs_request' } : undefined;
+}
+
+/** retryInvitation soon repeats an invitation that could not reach the peer. */
+export function retryInvitation(ctx: Context, chat: SecretChat) {
+  if (chat.secret.state === 'inviting' && ctx.blocks.has(chat.id)) scheduleDelivery(ctx, chat, second);
 }
 
 /**

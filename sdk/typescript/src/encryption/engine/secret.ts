@@ -5,7 +5,6 @@ import { hex, randomBytes, randomId } from './crypto.ts';
 import { EngineError } from './errors.ts';
 import { addPayload, findRow, getEntry, getRow, removeRow, removeRows, rowsOf, saveRow, type Row } from './history.ts';
 import { second } from './jobs.ts';
-import type { Olm } from './olm.ts';
 import { encodePayload, maxTargets, parsePayload, type OlmContent, type Payload, type PayloadOf } from './payload.ts';
 import { acknowledge, endChat, enqueue, refuse, requestRetry, sameDevice, scheduleDelivery } from './secret-queue.ts';
 
@@ -32,9 +31,8 @@ function create(ctx: Context, peer: string, start: Pick<Secret, 'id' | 'state' |
   return chat;
 }
 
-export async function startChat(ctx: Context, olm: Olm, peer: string): Promise<number> {
-  await olm.fetchKeys([peer]);
-  if (peer === ctx.me || !olm.devicesOf(peer)?.length) throw new EngineError('conflict', 'peer_has_no_device');
+export function startChat(ctx: Context, peer: string): number {
+  if (peer === ctx.me) throw new EngineError('conflict', 'peer_has_no_device');
   const chat = create(ctx, peer, { id: randomId(), state: 'inviting' });
   enqueue(ctx, chat, { type: 'start' }); // Delivered once a device accepts.
   return chat.id;
@@ -177,6 +175,7 @@ export async function receiveSecret(ctx: Context, from: Device, event: OlmConten
   if (!chat && payload?.type === 'invite' && from.user !== ctx.me) return accept(ctx, from, event.chat, payload.pass);
   if (chat?.secret.state === 'inviting' && payload?.type === 'accept') {
     Object.assign(chat.secret, { state: 'open', device: from, pass: payload.pass, attempts: 0 });
+    ctx.setBlock(chat, undefined);
     ctx.saveChat(chat);
     return scheduleDelivery(ctx, chat);
   }

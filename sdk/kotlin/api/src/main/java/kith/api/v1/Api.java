@@ -1715,7 +1715,7 @@ public final class Api {
   public static final class Mailbox {
     private Mailbox() {}
 
-    /** Mailbox.Send appends up to 100 envelopes to their mailboxes, within the 64 KiB limit of a request. If a recipient does not accept messages from the caller, the call succeeds but delivers nothing to them. A retry can deliver an envelope twice. <p>HTTP only. */
+    /** Mailbox.Send appends up to 100 envelopes to their mailboxes, within the 64 KiB limit of a request. If a recipient does not accept messages from the caller, the call succeeds but delivers nothing to them; see `needs_request`. A retry can deliver an envelope twice. <p>HTTP only. */
     public static Method<SendEnvelopesRequest, SendEnvelopesResponse> send() {
       return new Method<>("Mailbox.Send", SendEnvelopesRequest.getDefaultInstance(), SendEnvelopesResponse.getDefaultInstance(), Method.HTTPOnly, 0, 2);
     }
