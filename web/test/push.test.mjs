@@ -115,11 +115,72 @@ browserTest('a browser that blocks notifications, or has none, is told so', asyn
   await ann.page.getByText('Notifications are blocked').waitFor();
   assert.ok(await here(ann).isDisabled());
   await ann.context.addInitScript(() => {
-    delete globalThis.PushManager;
+    delete globalThis.Notification;
   });
   await ann.page.reload();
   await ann.page.getByText('Notifications aren’t available in this browser').waitFor();
 });
+
+browserTest('an open tab plays a sound and shows a notification without a push service', async (fixture) => {
+  const [ann, bob] = [await fixture.person('Ann', { permissions: ['notifications'] }), await fixture.apiUser('Bob')];
+  await ann.context.addInitScript(observeAlerts);
+  await ann.page.reload();
+  const { page } = ann;
+  const alerts = () => page.evaluate(() => ({ sounds, shown: [...shown].map((n) => `${n.title}: ${n.body}`) }));
+  const icon = () => page.locator('link[rel=icon]').getAttribute('href');
+  const offer = page.getByRole('complementary', { name: 'Get notified about new messages' });
+  await page.getByText('No chats yet').waitFor();
+  assert.equal(await offer.count(), 0);
+
+  const talk = await fixture.direct(ann, bob);
+  await bob.says(talk, 'Are you there?');
+  await until({ sounds: 1, shown: [] }, alerts);
+  await until('/art/kith-unread.svg', icon);
+  await offer.getByRole('button', { name: 'Turn on' }).click();
+  await offer.waitFor({ state: 'detached' });
+
+  await toSettings(ann);
+  await page.getByText('Notifications appear only while Kith is open').waitFor();
+  await page.getByRole('switch', { name: 'Message sound' }).uncheck();
+  await page.evaluate(() => {
+    document.hasFocus = () => false;
+  });
+  const seq = await bob.says(talk, 'Lunch?');
+  await until({ sounds: 1, shown: ['Bob: Lunch?'] }, alerts);
+  await bob.call('Messages.Revoke', { conversation_id: talk, seq });
+  await until({ sounds: 1, shown: [] }, alerts);
+
+  await bob.says(talk, 'Dinner?');
+  await until({ sounds: 1, shown: ['Bob: Dinner?'] }, alerts);
+  await page.evaluate(() => {
+    delete document.hasFocus;
+    for (const notification of shown) notification.dispatchEvent(new Event('click'));
+  });
+  await ann.sees('Dinner?');
+  await until({ sounds: 1, shown: [] }, alerts);
+  await until('/art/kith.svg', icon);
+});
+
+/** observeAlerts runs in a page. It removes Web Push, counts the sounds, and tracks the open notifications. */
+function observeAlerts() {
+  delete globalThis.PushManager;
+  Object.assign(globalThis, { sounds: 0, shown: new Set() });
+  const { start } = AudioBufferSourceNode.prototype;
+  AudioBufferSourceNode.prototype.start = function () {
+    globalThis.sounds++;
+    start.call(this);
+  };
+  globalThis.Notification = class extends Notification {
+    constructor(...values) {
+      super(...values);
+      shown.add(this);
+    }
+    close() {
+      shown.delete(this);
+      super.close();
+    }
+  };
+}
 
 /** notified lets Ann turn notifications on. */
 async function notified(fixture) {

@@ -20,15 +20,13 @@ import type { CallAction, PushPayload, LockName } from './types.ts';
 /** purpose is the consent purpose for push notifications. */
 export const purpose = 'push';
 
-/**
- * supported is true if Web Push is available. It requires HTTPS or localhost and, on iOS, installation on
- * the Home Screen.
- */
-export const supported = 'serviceWorker' in navigator && 'PushManager' in self && 'Notification' in self;
+/** Notifications require HTTPS or localhost and, on iOS, installation on the Home Screen. */
+export const notificationsSupported = 'Notification' in self;
+export const pushSupported = notificationsSupported && 'serviceWorker' in navigator && 'PushManager' in self;
 
-export const permission = signal(supported ? Notification.permission : 'default');
+export const permission = signal(notificationsSupported ? Notification.permission : 'default');
 const readPermission = () => {
-  if (supported) permission.value = Notification.permission;
+  if (notificationsSupported) permission.value = Notification.permission;
 };
 addEventListener('focus', readPermission); // The user may have changed it in the browser's settings.
 
@@ -91,11 +89,11 @@ async function subscription(vapid: string): Promise<PushSubscription> {
 export async function unsubscribe() {
   setPushEnabled(false);
   void navigator.clearAppBadge?.().catch(() => {}); // Only installed apps have a badge.
-  await close(() => true);
+  await closeNotifications(() => true);
   await (await (await navigator.serviceWorker.getRegistration())?.pushManager.getSubscription())?.unsubscribe();
 }
 
-const close = (which: (push: PushPayload) => boolean) =>
+export const closeNotifications = (which: (push: PushPayload) => boolean) =>
   navigator.locks.request('kith-notifications' satisfies LockName, async () => {
     const registration = await navigator.serviceWorker.getRegistration();
     for (const shown of (await registration?.getNotifications()) ?? []) if (which(shown.data)) shown.close();
@@ -118,7 +116,8 @@ function renew() {
   );
 }
 
-const active = computed(() => pushEnabled.value && permission.value === 'granted');
+/** pushActive is true if the push service notifies this browser, so that an open tab need not. */
+export const pushActive = computed(() => pushEnabled.value && permission.value === 'granted');
 
 /** isRead reports whether the user has seen the subject of a notification. */
 function isRead({ tag, conversation_id, seq = 0, post, expires_at = 0 }: PushPayload): boolean {
@@ -144,28 +143,28 @@ const badge = computed(() =>
 const readMarks = computed(() => [...dialogs.value.values()].reduce((sum, d) => sum + (d.state?.read ?? 0), 0));
 
 effect(() => {
-  if (active.value && connected.value && !renewed.value) untracked(renew);
+  if (pushActive.value && connected.value && !renewed.value) untracked(renew);
 });
 effect(() => {
-  if (active.value) void navigator.setAppBadge?.(badge.value).catch(() => {});
+  if (pushActive.value) void navigator.setAppBadge?.(badge.value).catch(() => {});
 });
 effect(() => {
-  if (active.value) {
+  if (pushActive.value) {
     void [readMarks.value, route.value];
-    void close(isRead);
+    void closeNotifications(isRead);
   }
 });
 
 effect(() => {
   const notices = personNotices.value;
-  if (active.value && notices && connected.peek())
-    void close(({ tag, seq }) => tag.startsWith('p:') && !notices.some((n) => n.unread && n.seq === seq));
+  if (pushActive.value && notices && connected.peek())
+    void closeNotifications(({ tag, seq }) => tag.startsWith('p:') && !notices.some((n) => n.unread && n.seq === seq));
 });
 
 /** hasCallAction is true if the service worker may hold a click on Answer or Decline, which may have opened this tab. */
 const hasCallAction = signal(true);
 effect(() => {
-  if (!active.value || !connected.value || !hasCallAction.value) return;
+  if (!pushActive.value || !connected.value || !hasCallAction.value) return;
   hasCallAction.value = false;
   void navigator.serviceWorker.ready.then((worker) => worker.active?.postMessage({ claimCallAction: true }));
 });
@@ -185,7 +184,7 @@ effect(() => {
 onEvent((event) => {
   if (event.type === 'ConsentWithdrawn' && event.body.purpose === purpose && pushEnabled.value) void unsubscribe();
 });
-if (supported)
+if (pushSupported)
   navigator.serviceWorker.addEventListener('message', (event) => {
     if (event.data.renew) renewed.value = false;
     if (event.data.hasCallAction) hasCallAction.value = true;

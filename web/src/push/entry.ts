@@ -1,5 +1,4 @@
-// The push code in the initial bundle. It reports foreground state to the server, and loads device.ts if
-// notifications are on.
+// The push code in the initial bundle. It reports foreground state to the server, and loads the rest.
 
 import { effect, signal } from '@preact/signals';
 import { call, connected } from '../api/socket.ts';
@@ -64,7 +63,5 @@ export function startPush() {
   }); // A notification was clicked.
   addEventListener('storage', readWanted);
   readWanted();
-  effect(() => {
-    if (pushEnabled.value) import('./device.ts').catch(() => {});
-  }); // If offline, the next page load retries.
+  import('./alerts.ts').catch(() => {}); // It loads device.ts. If offline, the next page load retries.
 }

@@ -1,28 +1,15 @@
 // The notification settings page, with a switch for this browser and account-wide preferences.
 
-import { batch, useSignal } from '@preact/signals';
+import { useSignal } from '@preact/signals';
 import { ServiceSwitches } from '../service/switches.tsx';
-import { connected, KithError } from '../api/socket.ts';
 import type { ConversationType, PersonNoticeKind, PushSettings, PushSettingsPreview } from '@kith/sdk/types';
 import { Icon, Logo } from '../ui/icons.tsx';
 import { Select, Radio, Rows, Switch } from '../ui/rows.tsx';
-import { consents } from '../legal/consent-state.ts';
-import { enqueue } from '../store/outbox.ts';
 import { formatTime, t } from '../i18n/all.ts';
-import {
-  permission,
-  requestPermission,
-  purpose,
-  push,
-  register,
-  renewed,
-  changePushSettings,
-  supported,
-  timeZone,
-  unsubscribe,
-} from './device.ts';
-import { setPushEnabled, pushEnabled } from './entry.ts';
-import { confirmTransfer } from '../legal/cross-border.ts';
+import { changePushSettings, notificationsSupported, permission, push, timeZone } from './device.ts';
+import { notificationsOn, pushFailure, pushOffered, subscribing, turnOff, turnOn } from './enable.ts';
+import { pushEnabled } from './entry.ts';
+import { soundEnabled } from './preferences.ts';
 import { strings } from './strings.ts';
 
 export function Notifications() {
@@ -31,7 +18,7 @@ export function Notifications() {
     <>
       <p class="soft">{strings.whenAway}</p>
       <h2>{t.thisDevice}</h2>
-      <BrowserSwitch />
+      <BrowserSwitches />
       {settings && (
         <>
           <h2>{strings.allDevices}</h2>
@@ -70,44 +57,29 @@ export function Notifications() {
   );
 }
 
-/**
- * BrowserSwitch toggles notifications in this browser. Enabling them requires browser permission, the
- * user's consent and a reachable push service.
- */
-function BrowserSwitch() {
-  const [busy, failure] = [useSignal(false), useSignal('')];
-  const consent = consents.value.find((c) => c.purpose === purpose);
-  const obstacle = !supported
-    ? strings.unsupported
-    : push.value && !push.value.providers?.includes('WEB_PUSH')
-      ? strings.notOffered
-      : permission.value === 'denied'
-        ? strings.denied
-        : '';
-  const on = pushEnabled.value && permission.value === 'granted';
+/** BrowserSwitches toggles sounds and notifications in this browser. */
+function BrowserSwitches() {
+  const on = notificationsOn.value;
+  const obstacle = !notificationsSupported ? strings.unsupported : permission.value === 'denied' ? strings.denied : '';
+  const lacksPush = on && !pushEnabled.value && !subscribing.value;
+  const trouble = obstacle || (lacksPush ? `${strings.onlyWhileOpen} ${pushFailure.value}` : '');
+  const possible = !obstacle && push.value;
+  const asking = useSignal(false); // Keeps the switch on while the browser shows its prompt.
   const turn = async (to: boolean) => {
-    if (busy.value) return;
-    batch(() => {
-      busy.value = to;
-      failure.value = '';
-    });
-    await (to ? turnOn(consent!.version, consent!.given) : turnOff()).catch((no) => {
-      failure.value = !(no instanceof KithError)
-        ? strings.noService
-        : no.retryable
-          ? strings.needsConnection
-          : no.message;
-    });
-    busy.value = false;
+    asking.value = to;
+    await (to ? turnOn() : turnOff());
+    asking.value = false;
   };
-  const trouble = obstacle || failure.value || (!on && !connected.value ? strings.needsConnection : '');
-  const possible = !obstacle && push.value && consent && connected.value;
+  const setSound = (enabled: boolean) => {
+    soundEnabled.value = enabled;
+  };
   return (
     <Rows>
+      <Switch name={strings.sound} hint={strings.soundSays} on={soundEnabled.value} set={setSound} />
       <Switch
         name={strings.here}
-        hint={strings.hereSays}
-        on={on || busy.value || (possible ? false : undefined)}
+        hint={pushOffered.value ? strings.hereSays : undefined}
+        on={on || asking.value || (possible ? false : undefined)}
         set={(to) => void turn(to)}
       />
       {trouble && (
@@ -118,23 +90,6 @@ function BrowserSwitch() {
       )}
     </Rows>
   );
-}
-
-async function turnOn(version?: number, consented?: boolean) {
-  if (!(await requestPermission())) return;
-  if (!(await confirmTransfer(consents.value.find((c) => c.purpose === purpose)))) return;
-  if (!consented) await consents.does('Consents.Give', { purpose, version });
-  await register();
-  changePushSettings({});
-  batch(() => {
-    renewed.value = true;
-    setPushEnabled(true);
-  });
-}
-
-async function turnOff() {
-  void enqueue('Push.Unregister', {});
-  await unsubscribe();
 }
 
 const types = ['DIRECT', 'GROUP', 'CHANNEL', 'TRIBE', 'PAGE', 'THREAD'] as const satisfies ConversationType[];

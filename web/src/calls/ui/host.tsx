@@ -10,7 +10,8 @@ import { Incoming } from './incoming.tsx';
 import { Audio } from './media.tsx';
 import { MinimizedCall } from './minimized.tsx';
 import { CallScreen } from './screen.tsx';
-import { useTone, type Tone } from './sound.ts';
+import type { Tone } from '../../ui/tones.ts';
+import { useTone } from './sound.ts';
 import { expand, minimized } from './view.ts';
 
 /** How long "Call ended" stays on screen. Other end states stay until the user closes them. */

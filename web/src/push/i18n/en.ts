@@ -5,10 +5,16 @@ export const en = {
     'You agree to delivery through your browser’s push service. It can see when notifications are sent, but can’t read them.',
   unsupported:
     'Notifications aren’t available in this browser. On iPhone or iPad, add Kith to your Home Screen and open it from there.',
-  notOffered: 'This server doesn’t support browser notifications.',
+  onlyWhileOpen: 'Notifications appear only while Kith is open in a tab.',
+  sound: 'Message sound',
+  soundSays: 'Play a sound for new messages while Kith is open.',
+  offer: 'Get notified about new messages',
+  install: 'Tap Share, then Add to Home Screen, and open Kith from there.',
+  turnOn: 'Turn on',
+  notNow: 'Not now',
   denied: 'Notifications are blocked. Allow them in your browser’s site settings.',
   noService: 'Couldn’t reach the push service. It’s unavailable in private windows and some browsers.',
-  needsConnection: 'Go online to turn on notifications.',
+  needsConnection: 'Go online, and turn them on again.',
 
   allDevices: 'All devices',
   pause: 'Do not disturb',
