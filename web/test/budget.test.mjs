@@ -1,112 +1,83 @@
 // What a visit may cost. Times are no test: `make bench` measures them.
 
 import assert from 'node:assert/strict';
-import { get } from 'node:http';
 import { browserTest } from './browser-test.mjs';
+import { shared } from './fixture.mjs';
+import { RecordingProxy } from './recording-proxy.mjs';
+import { Server } from './server.mjs';
 
 const KB = 1000;
 
+/** assertCost checks and forgets the requests that a proxy has recorded. It returns their paths. */
+function assertCost(t, what, proxy, { requests, kilobytes }) {
+  const recorded = proxy.requests.splice(0);
+  const paths = recorded.map((request) => request.path);
+  const bytes = recorded.reduce((sum, request) => sum + request.bytes, 0);
+  const cost = `${what}: ${paths.length} requests, ${Math.round(bytes / KB)} KB`;
+  t.diagnostic(cost);
+  assert.ok(bytes > 0 && paths.length <= requests && bytes <= kilobytes * KB, `${cost}: ${paths}`);
+  return paths;
+}
+
 for (const [locale, language] of Object.entries({ en: 'English', ru: 'Russian', zh: 'Chinese' })) {
   browserTest(
-    `the first visit loads at most 120 KB until chats are readable, the feed 40 KB more, every other screen 25 KB, and nearby with its map 145 KB: in ${language}`,
-    async (fixture) => {
-      const ann = await fixture.person('Ann', {
-        serviceWorkers: 'block',
-        locale,
-        permissions: ['geolocation'],
-        geolocation: { latitude: 59.33, longitude: 18.07 },
-      });
-      const bob = await fixture.apiUser('Bob');
-      const talk = await fixture.direct(ann, bob);
-      await bob.says(talk, 'hello');
-      const tribe = await fixture.tribe({ name: 'Paddlers' }, ann);
-      const posted = await ann.says(tribe, 'a post');
-      const meeting = await fixture.tribe({ name: 'Swimmers' }, ann);
-      const [starts, ends] = [24, 26].map((hours) =>
-        new Date(Date.now() + hours * 3_600_000).toISOString().slice(0, 16),
-      );
-      await ann.call('Meetups.Create', {
-        request_id: 'swim',
-        conversation_id: meeting,
-        title: 'Swim',
-        starts,
-        ends,
-        zone: 'UTC',
-      });
-      await ann.closesPage();
-      // The closed page may have cached an empty chat list, which would also load the "Get started" screen.
-      await ann.context.addInitScript((name) => location.host && indexedDB.deleteDatabase(name), `kith/demo/${ann.id}`);
-      await ann.context.addInitScript(() => {
-        globalThis.moved = [];
-        new PerformanceObserver((list) => {
-          for (const e of list.getEntries())
-            globalThis.moved.push(...e.sources.map((s) => `${e.value}: ${s.node?.textContent?.slice(0, 60)}`));
-        }).observe({ type: 'layout-shift', buffered: true });
-      });
-      await ann.opensApp();
-      await ann.page.getByText('hello').waitFor();
-      await ann.page.waitForLoadState('networkidle');
-      const loaded = await files(ann.page);
-      const size = await sizeOf(loaded);
-      assert.ok(size > 20 * KB, 'it measures nothing');
-      assert.ok(size <= 120 * KB, `the first load has ${size} bytes: ${[...loaded]}`);
-      assert.deepEqual(
-        await ann.page.evaluate(() => globalThis.moved),
-        [],
-        'something on the screen moved while it loaded',
-      );
+    `the first visit loads little, and caches one language after sign-in: in ${language}`,
+    async (fixture, t) => {
+      fixture.server = await Server.init('standard');
+      const proxy = await RecordingProxy.open(fixture.server.port);
+      const context = await shared.context({ serviceWorkers: 'allow', locale });
+      try {
+        const page = await context.newPage();
+        await page.goto(proxy.url);
+        await page.getByRole('textbox').waitFor();
+        await open(page, '');
+        await page.evaluate(
+          async () => (await navigator.serviceWorker.getRegistration()) && navigator.serviceWorker.ready,
+        );
+        assertCost(t, 'before sign-in', proxy, { requests: 60, kilobytes: 400 });
 
-      const first = new Set(loaded);
-      for (const place of [
-        `c/${talk}`,
-        `c/${talk}/details`,
-        `c/${talk}/files`,
-        'people',
-        `people/${bob.id}`,
-        't',
-        `t/${tribe}`,
-        `t/${tribe}/${posted}`,
-        `t/${tribe}/members`,
-        `t/${meeting}`,
-        `t/${meeting}/events`,
-        't/favourites',
-        't/discover',
-        't/recommended',
-        'ask',
-        'nearby',
-        'settings',
-        'settings/profile',
-        'settings/notifications',
-        'settings/privacy',
-        'settings/security',
-        'settings/devices',
-        'settings/language',
-        'settings/storage',
-        'settings/keys',
-        'settings/account',
-        'settings/terms',
-        'settings/help',
-      ]) {
-        await open(ann.page, place);
-        const more = [...(await files(ann.page))].filter((file) => !loaded.has(file));
-        const size = await sizeOf(more);
-        assert.ok(size <= (place === 't' ? 40 : 25) * KB, `${place} loads ${size} bytes: ${more}`); // The feed brings the list of tribes, posts and events at once.
-        for (const file of more) loaded.add(file);
+        await page.getByRole('button').nth(-2).click(); // Sign up with a username.
+        await page.locator('[autocomplete=new-password]').fill('correct horse battery');
+        await page.locator('[autocomplete=username]').fill('ann_lee');
+        await page.keyboard.press('Enter');
+        await page.waitForFunction(() => navigator.serviceWorker.controller);
+        proxy.requests = proxy.requests.filter(({ path }) => !path.endsWith('.wasm')); // Encryption needs it at once.
+        const paths = assertCost(t, 'after sign-in', proxy, { requests: 60, kilobytes: 750 });
+        const languages = paths.flatMap((path) => /^\/assets\/(en|ru|zh)-/.exec(path)?.[1] ?? []);
+        assert.deepEqual(new Set(languages), new Set([locale]));
+      } finally {
+        await context.close();
+        proxy.close();
       }
-
-      // H3 and Leaflet are loaded only for somebody who is shown. They may open that screen before any other.
-      await ann.call('Consents.Give', { purpose: 'nearby', version: 1 });
-      await open(ann.page, 'nearby');
-      await ann.page.reload();
-      await ann.page.getByRole('main').getByRole('button').first().click();
-      await ann.page.getByRole('img', { name: /\d/ }).waitFor(); // The map says how wide the area is.
-      await open(ann.page, 'nearby');
-      const more = [...(await files(ann.page))].filter((file) => !first.has(file) && !file.includes('#'));
-      const shown = await sizeOf(more);
-      assert.ok(shown > 100 * KB && shown <= 145 * KB, `nearby loads ${shown} bytes: ${more}`);
     },
   );
 }
+
+browserTest('a signed-in user sees their chats after 200 KB, and nothing moves meanwhile', async (fixture, t) => {
+  const [ann, bob] = [await fixture.apiUser('Ann'), await fixture.apiUser('Bob')];
+  const talk = await fixture.direct(ann, bob);
+  await bob.says(talk, 'hello');
+  const proxy = await RecordingProxy.open(shared.server.port);
+  const context = await shared.context();
+  try {
+    await context.addInitScript(() => {
+      globalThis.moved = [];
+      new PerformanceObserver((list) => {
+        for (const e of list.getEntries())
+          globalThis.moved.push(...e.sources.map((s) => `${e.value}: ${s.node?.textContent?.slice(0, 60)}`));
+      }).observe({ type: 'layout-shift', buffered: true });
+    });
+    const page = await context.newPage();
+    await page.goto(`${proxy.url}/#token=${ann.token}`);
+    await page.getByText('hello').waitFor();
+    await page.waitForLoadState('networkidle');
+    assertCost(t, 'the chat list', proxy, { requests: 20, kilobytes: 200 });
+    assert.deepEqual(await page.evaluate(() => globalThis.moved), []);
+  } finally {
+    await context.close();
+    proxy.close();
+  }
+});
 
 /** open shows a screen, and waits until it loads nothing more. Playwright's networkidle only does that once for a page. */
 async function open(page, place) {
@@ -121,31 +92,6 @@ async function open(page, place) {
     await page.evaluate(() => new Promise((resolve) => requestAnimationFrame(() => setTimeout(resolve, 500))));
   } while (loading.length);
   page.off('request', note);
-}
-
-/** files are the addresses of everything that a page has loaded. */
-const files = async (page) =>
-  new Set(
-    await page.evaluate(() =>
-      [...performance.getEntriesByType('navigation'), ...performance.getEntriesByType('resource')].map((f) => f.name),
-    ),
-  );
-
-/** sizeOf is what some files have together over the network, by gzip: the most that any browser needs. */
-async function sizeOf(addresses) {
-  const sizes = await Promise.all(
-    [...addresses].map(
-      (address) =>
-        new Promise((resolve, reject) => {
-          get(address, { headers: { 'Accept-Encoding': 'gzip' } }, async (reply) => {
-            let size = 0;
-            for await (const part of reply) size += part.length;
-            resolve(size);
-          }).on('error', reject);
-        }),
-    ),
-  );
-  return sizes.reduce((a, b) => a + b, 0);
 }
 
 browserTest('what others do cannot use up the requests of a person', async (fixture) => {

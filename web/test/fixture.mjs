@@ -38,7 +38,7 @@ const disabledFeatures = [
 const savesCpu = process.env.TIER === 'rest';
 if (savesCpu) process.env.PLAYWRIGHT_DISABLE_SERVICE_WORKER_NETWORK = '1';
 
-const which = (program) => spawnSync('which', [program], { encoding: 'utf8' }).stdout.trim();
+export const which = (program) => spawnSync('which', [program], { encoding: 'utf8' }).stdout.trim();
 
 /** launch starts a Chromium with a fake microphone and camera. */
 export function launch(executablePath, flags = [], env = process.env) {
@@ -383,7 +383,7 @@ export async function until(want, look) {
   }
 }
 
-/** holdWorker runs in a page. The worker begins by fetching some hundred files, which would be a third of most tests. */
+/** holdWorker runs in a page. The worker begins by fetching the whole app, which most tests do not need. */
 function holdWorker() {
   const { serviceWorker } = navigator;
   if (!serviceWorker || serviceWorker.controller) return;

@@ -37,6 +37,18 @@ export class Server {
     return server;
   }
 
+  /** init starts a server from the file that `kith init` writes. Only the ports differ, so that tests can share a machine. */
+  static async init(profile) {
+    const dir = await mkdtemp(join(tmpdir(), 'kith-web-'));
+    const config = `--config=${join(dir, 'kith.toml')}`;
+    const answers = ['--domain=chat.example.org', '--tls=proxy', `--profile=${profile}`, '--mail-server=none'];
+    execFileSync(binary, ['init', config, `--data-dir=${join(dir, 'data')}`, ...answers]);
+    const flags = ['--listen-ws=127.0.0.1:0', '--listen-internal=127.0.0.1:0', '--log-level=error', '--json'];
+    const server = Server.#spawn(dir, ['serve', config, ...flags]);
+    server.port = Number(new URL(JSON.parse(await server.#says(/^{.*/)).http).port);
+    return server;
+  }
+
   /** gateway starts `kith gateway` with an invitation from a node. */
   static async gateway(node, ...settings) {
     const { join } = JSON.parse(node.runCommand('cluster', 'invite', '--gateway', '--json', '--listen=127.0.0.1:0'));
@@ -58,35 +70,32 @@ export class Server {
   }
 
   static async #run(command, settings, folder, port = 0) {
+    const dir = folder ?? (await mkdtemp(join(tmpdir(), 'kith-web-')));
+    const args = [
+      ...command(dir),
+      `--listen-ws=127.0.0.1:${port}`,
+      '--listen-internal=127.0.0.1:0',
+      '--set=log.level=warn',
+      ...[
+        'tenants.demo.profile=dev',
+        'tenants.demo.policy.link_previews=false', // Tests must not reach the internet.
+        'tenants.demo.policy.end_to_end_encryption=false', // Each page would compile 8 MB of WebAssembly.
+        'storage.cache_bytes=16MiB',
+        'storage.mem_table_bytes=8MiB',
+        'storage.min_free_bytes=0',
+        ...settings.filter((s) => !secret(s)),
+      ].map((s) => `--set=${s}`),
+    ];
+    return Server.#spawn(dir, args, Object.fromEntries(settings.filter(secret).map(variable)));
+  }
+
+  static #spawn(dir, args, env) {
     const server = new Server();
-    server.dir = folder ?? (await mkdtemp(join(tmpdir(), 'kith-web-')));
-    server.process = spawn(
-      binary,
-      [
-        ...command(server.dir),
-        `--listen-ws=127.0.0.1:${port}`,
-        '--listen-internal=127.0.0.1:0',
-        '--set=log.level=warn',
-        ...[
-          'tenants.demo.profile=dev',
-          'tenants.demo.policy.link_previews=false', // Tests must not reach the internet.
-          'tenants.demo.policy.end_to_end_encryption=false', // Each page would compile 8 MB of WebAssembly.
-          'storage.cache_bytes=16MiB',
-          'storage.mem_table_bytes=8MiB',
-          'storage.min_free_bytes=0',
-          ...settings.filter((s) => !secret(s)),
-        ].map((s) => `--set=${s}`),
-      ],
-      {
-        stdio: ['ignore', 'pipe', 'inherit'],
-        env: {
-          PATH: process.env.PATH,
-          HOME: server.dir,
-          TMPDIR: server.dir,
-          ...Object.fromEntries(settings.filter(secret).map(variable)),
-        },
-      },
-    );
+    server.dir = dir;
+    server.process = spawn(binary, args, {
+      stdio: ['ignore', 'pipe', 'inherit'],
+      env: { PATH: process.env.PATH, HOME: dir, TMPDIR: dir, ...env },
+    });
     server.ended = new Promise((resolve) => server.process.once('exit', resolve));
     return server;
   }

@@ -17,6 +17,7 @@ const smokeTests = {
   encryptionScreens: 'encryption screens: a secret chat carries text',
   feed: 'somebody finds a tribe by a word',
   files: 'files: pictures that are chosen, pasted and dropped arrive',
+  firstDay: 'the first day works in Chromium under standard',
   groups: 'a group is made with whom one knows',
   history: 'who reads old messages and writes',
   location: 'a location is sent as a message',

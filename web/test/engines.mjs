@@ -1,0 +1,123 @@
+// Drives Chromium, Firefox and WebKit through one small interface. Playwright works only with its own builds of
+// the last two, so Puppeteer drives Debian's Firefox, and Selenium drives Debian's WebKit.
+//
+// A window has these methods:
+//
+//   goto(url), reload(), back(), screenshot(path), close()
+//   evaluate(fn, arg)   runs fn in the page, and returns its result
+//   element(fn, arg)    runs fn in the page, and returns { click, type, attach } for its element, or undefined
+
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { writeFile } from 'node:fs/promises';
+import { createInterface } from 'node:readline';
+import { shared, until, which } from './fixture.mjs';
+import { listenOnFreePort } from './signin-services.mjs';
+
+/** The size of a phone's screen, in CSS pixels. */
+const viewport = { width: 390, height: 780 };
+
+/** Each engine opens a window with an empty profile. */
+export const engines = {
+  async Chromium() {
+    const context = await shared.context({ viewport, hasTouch: true, isMobile: true, serviceWorkers: 'allow' });
+    const page = await context.newPage();
+    const attach = (element, path) => element.setInputFiles(path);
+    return { ...pageCommands(page, attach), close: () => context.close() };
+  },
+
+  async Firefox() {
+    const executablePath = which('firefox-esr');
+    assert.ok(executablePath, 'firefox-esr is not installed');
+    const { launch } = await import('puppeteer-core');
+    const browser = await launch({ browser: 'firefox', executablePath, defaultViewport: viewport, timeout: 120_000 });
+    const [page] = await browser.pages();
+    const attach = (element, path) => element.uploadFile(path);
+    return { ...pageCommands(page, attach), close: () => browser.close() };
+  },
+
+  WebKit: webkitWindow,
+};
+
+/** pageCommands works for the pages of both Playwright and Puppeteer. */
+const pageCommands = (page, attach) => ({
+  goto: (url) => page.goto(url),
+  reload: () => page.reload(),
+  back: () => page.evaluate(() => history.back()),
+  evaluate: (fn, arg) => page.evaluate(fn, arg),
+  screenshot: (path) => page.screenshot({ path }),
+  async element(fn, arg) {
+    const element = (await page.evaluateHandle(fn, arg)).asElement();
+    if (!element) return undefined;
+    return {
+      click: () => element.click(),
+      type: (text) => element.type(text),
+      attach: (path) => attach(element, path),
+    };
+  },
+});
+
+/** WebKit's toolbar is wider than a phone, so the page is scaled up. */
+const webkitScale = 1.5;
+
+async function webkitWindow() {
+  assert.ok(which('WebKitWebDriver') && which('Xvfb'), 'webkit2gtk-driver or xvfb is not installed');
+  const xvfb = spawn('Xvfb', ['-displayfd', '1', '-nolisten', 'tcp', '-screen', '0', '1280x1280x24'], {
+    stdio: ['ignore', 'pipe', 'ignore'],
+  });
+  const [display] = await once(createInterface(xvfb.stdout), 'line');
+  const [probe, port] = await listenOnFreePort();
+  await once(probe.close(), 'close');
+  const service = spawn('WebKitWebDriver', [`--port=${port}`], {
+    stdio: 'ignore',
+    env: {
+      ...process.env,
+      DISPLAY: `:${display}`,
+      GDK_DPI_SCALE: `${webkitScale}`,
+      WEBKIT_DISABLE_COMPOSITING_MODE: '1', // There is no GPU.
+      WEBKIT_DISABLE_SANDBOX_THIS_IS_DANGEROUS: '1', // Containers often forbid the sandbox.
+    },
+  });
+  const stop = () => {
+    service.kill();
+    xvfb.kill();
+  };
+  try {
+    const driver = await connect(`http://127.0.0.1:${port}`);
+    return { ...webDriverCommands(driver), close: () => driver.quit().finally(stop) };
+  } catch (error) {
+    stop();
+    throw error;
+  }
+}
+
+async function connect(url) {
+  await until(true, () =>
+    fetch(`${url}/status`).then(
+      (reply) => reply.ok,
+      () => false,
+    ),
+  );
+  const { Builder } = await import('selenium-webdriver');
+  const driver = await new Builder().usingServer(url).withCapabilities({ browserName: 'MiniBrowser' }).build();
+  await driver
+    .manage()
+    .window()
+    .setRect({ width: viewport.width * webkitScale, height: viewport.height * webkitScale, x: 0, y: 0 });
+  return driver;
+}
+
+const webDriverCommands = (driver) => ({
+  goto: (url) => driver.get(url),
+  reload: () => driver.navigate().refresh(),
+  back: () => driver.navigate().back(),
+  evaluate: (fn, arg) => driver.executeScript(fn, arg),
+  screenshot: async (path) => writeFile(path, await driver.takeScreenshot(), 'base64'),
+  async element(fn, arg) {
+    const element = await driver.executeScript(fn, arg);
+    if (!element) return undefined;
+    const sendKeys = (text) => element.sendKeys(text);
+    return { click: () => element.click(), type: sendKeys, attach: sendKeys };
+  },
+});

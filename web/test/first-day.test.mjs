@@ -1,0 +1,86 @@
+// Two people's first day on a new server with default settings, in each browser engine and policy profile.
+
+import assert from 'node:assert/strict';
+import { writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { browserTest } from './browser-test.mjs';
+import { Newcomer } from './newcomer.mjs';
+import { sampleImage } from './samples.mjs';
+import { Server } from './server.mjs';
+
+const secretChat = '.dialogs a:has(.lock.secret)';
+
+async function firstDay(ann, bob, photo) {
+  await ann.visits();
+  await ann.signsUp('ann_lee');
+  await ann.presses(/^Share your invite link/);
+  await ann.sees(/^http/);
+  const [link] = (await ann.text()).match(/^http\S+/m);
+  await ann.window.back();
+  await ann.seesNoSheet();
+
+  await bob.visits(link);
+  await bob.sees(/^Ann invited you/);
+  await bob.signsUp('bob_ray');
+  await bob.writes('Hello Ann');
+  await ann.opens(/Hello Ann/);
+  await ann.writes('Hello Bob');
+  await bob.reads('Hello Bob');
+
+  // Nobody has reloaded yet.
+  await ann.presses(/^More$/);
+  await ann.presses(/^Start secret chat$/);
+  await ann.sees(/^Secret chat$/, 'h1 .lock');
+  await ann.writes('A secret');
+  await ann.sendsPhoto(photo);
+  await bob.opens(/Ann/, secretChat);
+  await bob.reads('A secret');
+
+  await ann.presses(/^Back to chats$/);
+  await ann.presses(/^New chat$/);
+  await ann.types(/username/i, 'bob_ray');
+  await ann.presses(/^Bob/);
+  await ann.presses(/^Group or channel$/);
+  await ann.types(/^Name$/, 'Hikers');
+  await ann.presses(/^Create$/);
+  await bob.opens(/Hikers/);
+  await bob.sendsPhoto(photo);
+  await ann.seesPhoto();
+
+  for (const person of [ann, bob]) {
+    await person.window.reload();
+    await person.seesPhoto();
+    await person.opens(/Photo/, secretChat);
+    await person.seesPhoto();
+  }
+  await bob.writes('Still a secret');
+  await ann.reads('Still a secret');
+}
+
+const runs = [
+  ...['WebKit', 'Firefox', 'Chromium'].map((engine) => [engine, 'standard']),
+  ...['kaliu', 'baba', 'easemob', 'chatters'].map((profile) => ['Chromium', profile]),
+];
+
+for (const [engine, profile] of runs)
+  browserTest(`the first day works in ${engine} under ${profile}`, async (fixture, t) => {
+    fixture.server = await Server.init(profile);
+    const photo = join(fixture.server.dir, 'photo.jpg');
+    await writeFile(photo, (await sampleImage('dusk', 800, 500)).buffer);
+    const people = [];
+    try {
+      for (const name of ['Ann', 'Bob']) people.push(await Newcomer.open(name, engine, fixture.server));
+      await firstDay(...people, photo);
+      for (const { name, proxy } of people) assert.deepEqual(proxy.errors, [], `${name}'s page has errors`);
+    } catch (error) {
+      for (const person of people) {
+        const image = join(tmpdir(), `kith-web-${engine}-${profile}-${person.name}.png`);
+        await person.window.screenshot(image).catch(() => {}); // The text below is left.
+        t.diagnostic(`${person.name} sees (${image}):\n${await person.text()}\n${person.proxy.errors.join('\n')}`);
+      }
+      throw error;
+    } finally {
+      for (const person of people) await person.close();
+    }
+  });

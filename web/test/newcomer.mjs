@@ -1,0 +1,143 @@
+// A new user with a phone-sized window in any engine. They have no token, and do everything on the screen.
+
+import assert from 'node:assert/strict';
+import { engines } from './engines.mjs';
+import { until } from './fixture.mjs';
+import { RecordingProxy } from './recording-proxy.mjs';
+
+/** find runs in the page. It returns the last visible, enabled element with a label, within the open sheet if any. */
+function find({ selector, label }) {
+  const scope = document.querySelector('dialog[open]') ?? document;
+  const labelOf = (element) => (element.getAttribute('aria-label') ?? element.innerText).trim();
+  const matches = (element) =>
+    element.checkVisibility() && !element.disabled && new RegExp(label).test(labelOf(element));
+  return [...scope.querySelectorAll(selector)].findLast(matches) ?? null;
+}
+
+/** layoutFaults runs in the page. It returns what a user could not reach or read on a phone. */
+function layoutFaults() {
+  const collapsed = [...document.querySelectorAll('dialog[open] .scroll')].filter(
+    (box) => box.clientHeight < Math.min(box.scrollHeight, 100),
+  );
+  const fields = matchMedia('(pointer: coarse)').matches ? document.querySelectorAll('input, textarea, select') : [];
+  const small = [...fields].filter((field) => Number.parseFloat(getComputedStyle(field).fontSize) < 16);
+  return [
+    ...collapsed.map((box) => `.${box.className} shows ${box.clientHeight} of ${box.scrollHeight} px`),
+    ...small.map((field) => `iOS would zoom in on ${field.outerHTML}`),
+    ...(document.documentElement.scrollWidth > innerWidth ? ['the page scrolls sideways'] : []),
+  ];
+}
+
+export class Newcomer {
+  static async open(name, engine, server) {
+    const window = await engines[engine]();
+    return Object.assign(new Newcomer(), { name, window, proxy: await RecordingProxy.open(server.port) });
+  }
+
+  /** visits opens a link of the server through this user's proxy. */
+  visits(link = '/') {
+    return this.window.goto(`${this.proxy.url}/${new URL(link, this.proxy.url).hash}`);
+  }
+
+  /** acts waits for an element and passes it to `act`. It tries again if the page has replaced the element. */
+  async acts(selector, label, act) {
+    await until('done', async () => {
+      try {
+        const element = await this.window.element(find, { selector, label: label.source });
+        if (!element) return `${this.name} finds no ${selector} that matches ${label}`;
+        assert.deepEqual(await this.window.evaluate(layoutFaults), []);
+        await act(element);
+        return 'done';
+      } catch (error) {
+        return `${this.name} cannot use ${label}: ${error.message}`;
+      }
+    });
+  }
+
+  presses(label) {
+    return this.acts('button, a, label', label, (element) => element.click());
+  }
+
+  types(label, text) {
+    return this.acts('input, textarea', label, (element) => element.type(text));
+  }
+
+  sees(label, selector = 'h1, h2, p, span') {
+    return this.acts(selector, label, () => {});
+  }
+
+  /** text returns the text of the page, which is empty during a reload. */
+  text() {
+    return this.window.evaluate(() => document.body.innerText).catch(() => '');
+  }
+
+  /** signsUp creates an account with the form, and answers the questions of the server's policy. */
+  async signsUp(username) {
+    await this.presses(/^Sign up with a username$/);
+    await this.types(/^Password$/, 'correct horse battery');
+    await this.types(/^Username$/, username);
+    await this.presses(/^Create account$/);
+    await until('Welcome', () => this.#answerQuestion());
+    await this.types(/^Your name$/, this.name);
+    await this.presses(/^Continue$/);
+    await this.seesNoSheet();
+  }
+
+  /** answerQuestion answers the age or terms screen if one is shown. It returns the page's last heading. */
+  #answerQuestion() {
+    const answer = () => {
+      const born = document.querySelector('input[name=born]');
+      const country = document.querySelector('select[name=country]');
+      if (born) born.value = '1990-01-01'; // Each engine has its own date picker.
+      if (country) country.value = 'SE';
+      const button = document.querySelector(born ? '.enter form button' : '.terms ~ .button.main');
+      if (button && !button.dataset.pressed) button.click();
+      if (button) button.dataset.pressed = 'true';
+      return (document.querySelector('dialog[open] h2') ?? document.querySelector('h1'))?.innerText;
+    };
+    return this.window.evaluate(answer).catch(String);
+  }
+
+  seesNoSheet() {
+    return until(false, () => this.window.evaluate(() => Boolean(document.querySelector('dialog[open]'))));
+  }
+
+  async writes(text) {
+    await this.types(/^Message$/, text);
+    await this.presses(/^Send$/);
+  }
+
+  reads(text) {
+    return this.sees(new RegExp(`^${text}$`), '[role=log] .words');
+  }
+
+  /** opens goes back to the chat list, and opens the chat whose row matches a CSS selector and a label. */
+  async opens(label, selector = '.dialogs a') {
+    if (await this.window.evaluate(() => location.hash.startsWith('#/c/'))) await this.presses(/^Back to chats$/);
+    await this.acts(selector, label, (element) => element.click());
+  }
+
+  async sendsPhoto(path) {
+    await this.presses(/^Add$/);
+    await this.window.evaluate(() => {
+      addEventListener('click', (e) => e.target.type === 'file' && e.preventDefault()); // Tests cannot use the system's picker.
+    });
+    await this.presses(/^Photo or video$/);
+    const input = await this.window.element(() => document.querySelector('input[type=file]'));
+    await input.attach(path);
+    await this.sees(/^Caption|caption/, 'textarea');
+    await this.presses(/^Send$/);
+    await this.seesNoSheet();
+  }
+
+  /** seesPhoto waits until the chat shows a decoded photo that is larger than its placeholder. */
+  seesPhoto() {
+    const widest = () => Math.max(0, ...[...document.querySelectorAll('[role=log] img')].map((i) => i.naturalWidth));
+    return until(true, async () => (await this.window.evaluate(widest)) >= 200);
+  }
+
+  async close() {
+    await this.window.close();
+    this.proxy.close();
+  }
+}

@@ -1,0 +1,84 @@
+// A reverse proxy that records a browser's requests and its pages' errors. Unlike a browser's own reports, this
+// works in every engine, and includes the service worker's requests.
+
+import { once } from 'node:events';
+import { createServer, request } from 'node:http';
+import { connect } from 'node:net';
+import { text } from 'node:stream/consumers';
+
+/** reportErrors runs in the page, before the app. */
+function reportErrors() {
+  const report = (message) => navigator.sendBeacon('/recording/errors', message);
+  const describe = (error) => `${error}\n${error?.stack}`;
+  addEventListener(
+    'error',
+    (e) => report(e.message ? describe(e.error ?? e.message) : `${e.target.outerHTML} failed`),
+    true,
+  );
+  addEventListener('unhandledrejection', (e) => report(describe(e.reason)));
+  addEventListener('securitypolicyviolation', (e) => report(`${e.violatedDirective} blocked ${e.blockedURI}`));
+  for (const level of ['error', 'warn']) console[level] = (...values) => report(values.join(' '));
+}
+
+export class RecordingProxy {
+  /** Each request's path, and the bytes of its response. */
+  requests = [];
+  errors = [];
+  #sockets = new Set();
+
+  static async open(port) {
+    const proxy = new RecordingProxy();
+    proxy.server = createServer((from, reply) => proxy.#serve(port, from, reply)).listen(0, '127.0.0.1');
+    proxy.server.on('upgrade', (from, socket) => proxy.#upgrade(port, from, socket));
+    await once(proxy.server, 'listening');
+    proxy.url = `http://127.0.0.1:${proxy.server.address().port}`;
+    return proxy;
+  }
+
+  async #serve(port, from, reply) {
+    if (from.url === '/recording/errors') {
+      this.errors.push(await text(from).catch(String));
+      return reply.end();
+    }
+    if (from.url === '/recording/script.js')
+      return reply.writeHead(200, { 'Content-Type': 'text/javascript' }).end(`(${reportErrors})()`);
+    const record = { path: from.url, bytes: 0 };
+    this.requests.push(record);
+    const isPage = from.url === '/';
+    const headers = { ...from.headers, ...(isPage && { 'accept-encoding': 'identity' }) };
+    const upstream = request({ host: '127.0.0.1', port, method: from.method, path: from.url, headers, agent: false });
+    upstream.on('error', () => reply.destroy());
+    reply.on('close', () => upstream.destroy());
+    upstream.on('response', async (response) => {
+      record.bytes += response.rawHeaders.join(': ').length;
+      response.on('data', (part) => {
+        record.bytes += part.length;
+      });
+      if (!isPage) return response.pipe(reply.writeHead(response.statusCode, response.headers));
+      const html = await text(response).catch(String);
+      delete response.headers['content-length'];
+      reply.writeHead(response.statusCode, response.headers);
+      reply.end(html.replace('<head>', '<head><script src="/recording/script.js"></script>'));
+    });
+    from.pipe(upstream);
+  }
+
+  #upgrade(port, from, socket) {
+    const upstream = connect(port, '127.0.0.1');
+    const headers = Object.entries(from.headers).map(([name, value]) => `${name}: ${value}\r\n`);
+    upstream.write(`GET ${from.url} HTTP/1.1\r\n${headers.join('')}\r\n`);
+    for (const [one, other] of [
+      [socket, upstream],
+      [upstream, socket],
+    ]) {
+      this.#sockets.add(one);
+      one.on('error', () => other.destroy());
+      one.pipe(other);
+    }
+  }
+
+  close() {
+    for (const socket of this.#sockets) socket.destroy();
+    this.server.close().closeAllConnections();
+  }
+}
