@@ -8,7 +8,8 @@ import type { Rolldown } from 'vite';
  * them, so it depends only on earlier files.
  */
 const areas = {
-  'sign-in': 'profiles/sign-in.tsx|legal/onboarding.tsx|start|offline.ts|api|push/device.ts',
+  session: 'offline.ts|api|push/alerts.ts|push/offer.tsx',
+  'sign-in': 'profiles/sign-in.tsx|legal/onboarding.tsx|start',
   chat: 'messages|dialogs|files|cards|stickers|search|folders|inline|translate|sponsored|service|store|ui',
   encryption: 'encryption',
   calls: 'calls',
@@ -32,15 +33,12 @@ function importsLarge(id: string, context: Rolldown.ChunkingContext, visited = n
   return large.test(id) || imported.some((next) => importsLarge(next, context, visited));
 }
 
-const isServiceWorker = (id: string) => /\/web\/src\/(worker|push\/notify)\.ts$/.test(id);
-
 /** groups is the value of Rolldown's codeSplitting.groups. */
 export const groups: Rolldown.CodeSplittingGroup[] = [
-  { name: 'first', tags: ['$initial'], test: (id) => !isServiceWorker(id) },
+  { name: 'first', tags: ['$initial'] },
   ...Object.entries(areas).map(([area, directories]) => ({
     debugName: area,
     test: new RegExp(`/web/src/(${directories})(/|$)`),
-    name: (id: string, context: Rolldown.ChunkingContext) =>
-      isServiceWorker(id) || importsLarge(id, context) ? null : area,
+    name: (id: string, context: Rolldown.ChunkingContext) => (importsLarge(id, context) ? null : area),
   })),
 ];

@@ -59,9 +59,8 @@ function awaits(node: unknown): boolean {
   return type === 'AwaitExpression' || kind === 'await using' || isForAwait || Object.values(node).some(awaits);
 }
 
-// The output of `make web` is committed and embedded in the server. The service worker has a fixed file
-// name, because browsers check that URL for updates. It reads files.json to find the assets to cache for
-// offline use.
+// The output of `make web` is committed and embedded in the server. The service worker reads files.json to find
+// the assets to cache for offline use.
 export default defineConfig({
   plugins: [
     forbidTopLevelAwait(),
@@ -76,23 +75,28 @@ export default defineConfig({
     ],
   },
   oxc: { jsx: { runtime: 'automatic', importSource: 'preact' } },
-  // The server recognizes the encryption worker by its name, and lets only it compile WebAssembly.
   worker: {
     format: 'es',
     plugins: () => [forbidTopLevelAwait()],
-    rollupOptions: { output: { entryFileNames: 'assets/encryption-worker-[hash].js' } },
+    rollupOptions: {
+      output: {
+        // The service worker's directory is its scope. The server recognizes the encryption worker by its name, and
+        // lets only it compile WebAssembly.
+        entryFileNames: (chunk) =>
+          chunk.facadeModuleId?.includes('/encryption/') ? 'assets/encryption-worker-[hash].js' : 'worker.js',
+      },
+    },
   },
   build: {
-    target: ['chrome123', 'firefox121', 'safari17.5'],
+    target: ['chrome123', 'firefox121', 'safari17.5', 'ios17.5'],
     manifest: 'files.json',
     assetsInlineLimit: 0,
     chunkSizeWarningLimit: 600, // LiveKit's client has 550 KB.
     modulePreload: { polyfill: false },
     rollupOptions: {
-      checks: { ineffectiveDynamicImport: false, pluginTimings: false }, // It still defers running the module.
-      input: { main: 'index.html', worker: 'src/worker.ts' },
+      checks: { ineffectiveDynamicImport: false, bundlerTimings: false }, // It still defers running the module.
       output: {
-        entryFileNames: (chunk) => (chunk.name === 'worker' ? 'worker.js' : 'assets/[name]-[hash].js'),
+        // The service worker identifies rarely used files by their names.
         chunkFileNames: (chunk) =>
           `assets/${chunk.facadeModuleId?.includes('/src/import/') ? 'import' : '[name]'}-[hash].js`,
         codeSplitting: { groups },

@@ -22,6 +22,7 @@ import { Icon, Logo } from './ui/icons.tsx';
 import { closeMenu, Menu } from './ui/menu.tsx';
 import { Lazy } from './ui/lazy.tsx';
 import { closeSheetOnBack, SheetHost } from './ui/sheet.tsx';
+import { unlockAudio } from './ui/tones.ts';
 import { ownSanctions } from './sanctions/state.ts';
 import { StatusBanner, Toast } from './banner.tsx';
 import { guardFirstClick } from './ui/clickjacking.ts';
@@ -48,6 +49,7 @@ function App() {
   const near = at.at === 'nearby' && !unoffered.value;
   useEffect(() => {
     document.title = unread.value ? `(${unread.value}) Kith` : 'Kith';
+    document.querySelector<HTMLLinkElement>('link[rel=icon]')!.href = `/art/kith${unread.value ? '-unread' : ''}.svg`;
   }, [unread.value]);
   if (!me.value || (closeCode.value && !connected.value))
     return <Lazy load={() => import('./profiles/sign-in.tsx')} what="SignIn" />;
@@ -260,6 +262,7 @@ async function begin() {
 ignoreImeKeys();
 listenForLongPress();
 closeSheetOnBack();
+unlockAudio();
 if (!inPortal) addEventListener('keydown', handleShortcut);
 addEventListener('hashchange', async (event) => {
   closeMenu();

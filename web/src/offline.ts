@@ -3,12 +3,13 @@
 import { effect } from '@preact/signals';
 import { trustedScriptUrl } from './api/script-url.ts';
 import { language } from './i18n/index.ts';
+import workerUrl from './worker.ts?worker&url';
 
 /** The name of this module's file, whose hash changes with every build. */
 const build = import.meta.url.split('/').at(-1);
 
 // A new URL makes the browser install the worker again, which caches the files of this build and language.
 effect(() => {
-  const url = trustedScriptUrl(`/worker.js?language=${language.value}&build=${build}`);
+  const url = trustedScriptUrl(`${workerUrl}?language=${language.value}&build=${build}`);
   navigator.serviceWorker.register(url).catch(() => {}); // Private windows reject service workers; the app still works online.
 });

@@ -4,29 +4,27 @@ import { openShortcuts } from './profiles/open.tsx';
 import { navigate, route, toAsk, toChat, toStaff, toTribe } from './route.ts';
 import { showsResults, focusSearch } from './search/state.ts';
 import { chats } from './store/state.ts';
+import { acceptsText, redirectTyping } from './ui/keyboard.ts';
 
 export function handleShortcut(event: KeyboardEvent) {
   if (event.repeat && ['Enter', ' '].includes(event.key) && event.target instanceof HTMLButtonElement)
     event.preventDefault(); // The key was already held down when this button gained focus.
   if (event.defaultPrevented || document.querySelector('dialog[open], :popover-open')) return; // Dialogs and menus handle their own keys.
-  const act =
-    (event.metaKey || event.ctrlKey) && event.key === 'k'
-      ? focusSearch
-      : event.altKey && event.key === 'ArrowDown'
-        ? () => step(1)
-        : event.altKey && event.key === 'ArrowUp'
-          ? () => step(-1)
-          : event.key === 'Escape'
-            ? back
-            : event.key === '?' && !writes(event.target as HTMLElement)
-              ? () => void openShortcuts()
-              : undefined;
+  redirectTyping(event);
+  const act = actionOf(event);
   if (!act) return;
   event.preventDefault();
   act();
 }
 
-const writes = (field: HTMLElement) => field.matches('input, textarea, [contenteditable]');
+function actionOf({ key, altKey, ctrlKey, metaKey }: KeyboardEvent): (() => unknown) | undefined {
+  if ((metaKey || ctrlKey) && key === 'k') return focusSearch;
+  if ((metaKey || ctrlKey) && key === '/') return openShortcuts;
+  if (key === '?' && !acceptsText(document.activeElement!)) return openShortcuts;
+  if (altKey && key === 'ArrowDown') return () => step(1);
+  if (altKey && key === 'ArrowUp') return () => step(-1);
+  return key === 'Escape' ? back : undefined;
+}
 
 /** step opens the next (1) or previous (-1) chat in the list. */
 function step(by: 1 | -1) {

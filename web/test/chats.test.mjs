@@ -85,3 +85,30 @@ browserTest('an admin mentions @all silently, and slow mode keeps a member’s t
   await bob.field.press('Enter');
   await until('second', async () => (await ann.dialog(group)).state.last.body.content.text.text);
 });
+
+browserTest('typing goes to the open chat, and Back closes a sheet without leaving it', async (fixture) => {
+  const { ann, bob, talk } = await fixture.chat();
+  const { page } = ann;
+  await bob.says(talk, 'Where?');
+  for (let i = 0; i < 15; i++) await fixture.group(`Group ${i}`, ann);
+  await until('write', () => page.evaluate(() => document.activeElement.id));
+  await page.keyboard.type('At the');
+  await ann.log.getByText('Where?').click();
+  await page.keyboard.type(' mill');
+  await ann.opens('Bob');
+  await page.keyboard.type(', maybe?');
+  assert.equal(await ann.field.inputValue(), 'At the mill, maybe?');
+
+  const sheet = page.getByRole('dialog', { name: 'Forward' });
+  await ann.chooses('Forward', 'Where?');
+  assert.equal((await sheet.locator('label', { has: page.getByRole('searchbox') }).boundingBox()).height, 36);
+  await page.evaluate(() => history.back());
+  await sheet.waitFor({ state: 'detached' });
+  await ann.sees('Where?');
+
+  // A sheet that was closed in another way does not need a Back of its own.
+  await ann.chooses('Forward', 'Where?');
+  await sheet.getByRole('button', { name: 'Close' }).click();
+  await page.evaluate(() => history.back());
+  await page.getByRole('heading', { name: 'Select a chat' }).waitFor();
+});

@@ -190,7 +190,7 @@ browserTest(
       location.hash = '#/settings/storage';
     });
     await button(ann.page, 'Delete scan.tif').waitFor();
-    await ann.page.getByText('KiB of 10 GiB used').waitFor();
+    await ann.page.getByText('KB of 10 GB used').waitFor();
     await hasNoBarrier(ann);
     await button(ann.page, 'Delete scan.tif').click();
     await button(sheet(ann), 'Delete').click();

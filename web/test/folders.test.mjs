@@ -24,7 +24,7 @@ browserTest('a user saves messages and sorts chats into folders', async (fixture
   await ann.sees('gate code');
   await ann.writes('buy flour');
   await ann.opens('Bob');
-  await ann.chooses('Save', 'pancake recipe');
+  await ann.chooses('Add to Saved Messages', 'pancake recipe');
   await ann.opens('Saved Messages');
   await ann.sees('pancake recipe');
   await until(1, async () => (await ann.call('Search.Messages', { filter: { words: 'flour' } })).found?.length);

@@ -139,7 +139,7 @@ browserTest('the keys do what their list says', async (fixture) => {
   await keyboard.press('Control+k');
   await until('search', () => ann.page.evaluate(() => document.activeElement.id));
   await ann.log.focus();
-  await keyboard.press('?');
+  await keyboard.press('Control+/');
   await ann.page.getByRole('dialog', { name: 'Keyboard' }).waitFor();
   await keyboard.press('Escape');
   await ann.page.getByRole('dialog').waitFor({ state: 'detached' });

@@ -31,9 +31,9 @@ var (
 	errFileEmpty = entity.DefineError(entity.Invalid, "file_empty",
 		"the file is empty")
 	errFileTooLarge = entity.DefineError(entity.TooLarge, "file_too_large",
-		"the file is too large; the limit is {limit_mib} MiB")
+		"the file is too large; the limit is {limit_mib} MB")
 	errFileQuotaExceeded = entity.DefineError(entity.TooLarge, "file_quota_exceeded",
-		"this file would exceed your {limit_mib} MiB of storage; delete some files first")
+		"this file would exceed your {limit_mib} MB of storage; delete some files first")
 	errTooManyUploads = entity.DefineError(entity.TooLarge, "too_many_uploads",
 		"you can have at most {limit} unfinished uploads; finish or cancel some first")
 	errUploadContentMismatch = entity.DefineError(entity.Invalid, "upload_content_mismatch",

@@ -13,7 +13,7 @@ var (
 	errTooManyForwardedFiles = entity.DefineError(entity.TooLarge, "too_many_forwarded_files",
 		"you can forward at most {limit} files at a time; select fewer messages")
 	errForwardTooLarge = entity.DefineError(entity.TooLarge, "forward_too_large",
-		"you can forward at most {kib} KiB at a time; select fewer messages")
+		"you can forward at most {kib} KB at a time; select fewer messages")
 	errPostNotForwardable = entity.DefineError(entity.Denied, "post_not_forwardable",
 		"posts and comments cannot be forwarded; share the post instead")
 	errClearedMessageNotForwardable = entity.DefineError(entity.Denied, "cleared_message_not_forwardable",

@@ -15,7 +15,7 @@ var (
 	errStickerNotImage = entity.DefineError(entity.Invalid, "sticker_not_image",
 		"sticker {position} must be an image that you uploaded; upload it again")
 	errStickerTooLarge = entity.DefineError(entity.TooLarge, "sticker_too_large",
-		"sticker {position} is too large; the limit is {pixels} pixels per side and {limit_mib} MiB")
+		"sticker {position} is too large; the limit is {pixels} pixels per side and {limit_mib} MB")
 	errStickerAlreadyInPack = entity.DefineError(entity.Conflict, "sticker_already_in_pack",
 		"sticker {position} is already in a pack; upload it again to add a copy")
 )

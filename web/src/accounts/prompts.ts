@@ -112,7 +112,8 @@ function warn({ device_id, entry = {}, reminder }: UnusualSignIn) {
   };
   showStepInSheet({
     title: strings.wasItYou,
-    says: `${reminder ? strings.reminderSays : strings.wasItYouSays}\n\n${[entry.detail, entry.city ?? entry.network, formatDateTime(entry.at!)].filter(Boolean).join(' · ')}`,
+    says: `${reminder ? strings.reminderSays : strings.wasItYouSays}\n\n${[entry.detail, formatDateTime(entry.at!)].filter(Boolean).join(' · ')}`,
+    details: [entry.city, entry.network].filter(Boolean).join(' · '),
     main: [strings.notMe, end, 'bad'],
     others: [[strings.itWasMe, () => call('Credentials.Recognize', { device_id }).then(closeSheet)]],
   });

@@ -37,6 +37,7 @@ export type Button = [name: string, act: StepAction, look?: 'bad' | 'plain'];
 export interface Step {
   title: string;
   says?: string;
+  details?: string; // Technical information, which is collapsed.
   shows?: ComponentChildren;
   fields?: [name: string, kind: keyof typeof kinds][];
   main?: Button;
@@ -73,7 +74,7 @@ function submitWhenComplete({ currentTarget: input }: { currentTarget: HTMLInput
   if (input.value.match(/\p{Nd}/gu)?.length === codeDigits) input.form?.requestSubmit();
 }
 
-export function Form({ step: { says, shows, fields = [], main, others = [] } }: { step: Step }) {
+export function Form({ step: { says, details, shows, fields = [], main, others = [] } }: { step: Step }) {
   const form = useRef<HTMLFormElement>(null);
   const busy = useSignal(false);
   const refused = useSignal('');
@@ -103,6 +104,12 @@ export function Form({ step: { says, shows, fields = [], main, others = [] } }: 
       }}
     >
       {says && <p class="soft">{says}</p>}
+      {details && (
+        <details class="small soft">
+          <summary>{t.details}</summary>
+          {details}
+        </details>
+      )}
       {shows}
       {fields.map(([name, kind]) => (
         <label class="field" key={name}>

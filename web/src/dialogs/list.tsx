@@ -23,7 +23,7 @@ import { pending } from '../store/outbox.ts';
 import { hasSynced } from '../store/sync.ts';
 import { chatsIn, folderList, loadFolderSheets } from '../folders/state.ts';
 import { invitations } from '../groups/invitations.ts';
-import { rovingTabIndex, focusList } from '../ui/keyboard.ts';
+import { rovingTabIndex, focusComposer, focusList } from '../ui/keyboard.ts';
 import { ChatAvatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { Lazy } from '../ui/lazy.tsx';
@@ -181,6 +181,9 @@ export function Chats() {
       ) : (
         <EmptyList some={sizes.chats + sizes.archive > 0} />
       )}
+      {!searching.value && chats.value.some((d) => d.state?.last && !isService(d) && !isSaved(d)) && (
+        <Lazy load={() => import('../push/offer.tsx')} what="NotificationOffer" quiet />
+      )}
     </section>
   );
 }
@@ -298,6 +301,7 @@ export function Row({ dialog: d }: { dialog: Dialog }) {
       aria-current={here ? 'true' : undefined}
       data-item
       tabIndex={-1}
+      onClick={here ? focusComposer : undefined}
       onContextMenu={(e) => chatMenu(e, d)}
       onKeyDown={(e) => {
         if (e.key === 'm') chatMenu(e, d);
@@ -386,7 +390,11 @@ function PreviewLine({ dialog: d, last, here }: { dialog: Dialog; last?: Message
   const draft = !here && d.settings?.draft?.text; // The open chat shows its draft in the composer.
   const sending = pending('Messages.Send', d.conversation_id!).at(-1);
   const by =
-    last?.by === me.value ? t.you : last?.by && !d.peer && !hasPosts(d) ? nameOf(person(last.by)).split(' ')[0] : '';
+    last?.by === me.value
+      ? t.you
+      : last?.by && !d.peer && !hasPosts(d) && !person(last.by).gone
+        ? nameOf(person(last.by)).split(' ')[0]
+        : '';
   const line = (label: ComponentChildren, text: ComponentChildren) => (
     <span class="say labeled">
       {label}

@@ -6,7 +6,11 @@ import { useEffect } from 'preact/hooks';
 import type { Dialog } from '../store/dialog.ts';
 
 export function openFilePicker(accept: string, multiple: boolean, take: (files: File[]) => void) {
-  const input = Object.assign(document.createElement('input'), { type: 'file', accept, multiple });
+  const id = 'file-picker';
+  const input = Object.assign(document.createElement('input'), { type: 'file', id, hidden: true, accept, multiple });
+  // On iOS, an input outside the document can be garbage collected while its picker is open.
+  document.getElementById(id)?.remove();
+  document.body.append(input);
   input.onchange = () => {
     if (input.files!.length) take([...input.files!]);
   };

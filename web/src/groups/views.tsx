@@ -50,10 +50,9 @@ export function Views({ conversation, seq }: { conversation: number; seq: number
   useEffect(() => want(conversation, seq), [conversation, seq]);
   const n = known(conversation).value.get(seq);
   return (
-    <span class="views" title={t.viewed}>
+    <span class="views" role="img" aria-label={t.views(n ?? 0)} title={t.views(n ?? 0)}>
       <Icon name="eye" small />
       <span class="num">{n === undefined ? '' : formatNumber(n)}</span>
-      <span class="sr"> {t.viewed}</span>
     </span>
   );
 }

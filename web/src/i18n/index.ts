@@ -135,7 +135,7 @@ export const formatDateTime = (at: number) => `${formatDate(at)}, ${formatTime(a
 export const formatList = (names: string[], type: Intl.ListFormatType = 'conjunction') =>
   new Intl.ListFormat(language.value, type === 'unit' ? { style: 'narrow' } : { type }).format(names);
 
-/** formatBytes formats a size in KiB, MiB or GiB, matching the units of the server's limits. */
+/** formatBytes formats a size in KB, MB or GB. These are powers of 1,024, like the server's limits. */
 export function formatBytes(n: number): string {
   const unit = n < 2 ** 20 ? 0 : n < 2 ** 30 ? 1 : 2;
   const many = n && Math.max(n / 1024 ** (unit + 1), 0.1);

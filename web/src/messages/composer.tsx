@@ -17,6 +17,7 @@ import { useFileDrop } from '../files/picker.ts';
 import { PreviewBar, useDraftPreview, type DraftPreview } from '../cards/draft-preview.tsx';
 import { StickerButton } from '../stickers/entry.tsx';
 import { Icon } from '../ui/icons.tsx';
+import { focusComposer } from '../ui/keyboard.ts';
 import { Lazy } from '../ui/lazy.tsx';
 import { t } from '../i18n/index.ts';
 import { attachMenu } from './attach-menu.ts';
@@ -137,7 +138,7 @@ export function Composer({ dialog: d, asks }: { dialog: Dialog; asks?: Assistant
   }, [text, conversation]);
   useLayoutEffect(() => () => saveDraft(conversation), [conversation]);
   useEffect(() => {
-    if (comesByKey()) field.current!.focus({ preventScroll: true });
+    focusComposer();
   }, []);
 
   /** put sets the text and caret position programmatically. */
@@ -320,17 +321,6 @@ export function Composer({ dialog: d, asks }: { dialog: Dialog; asks?: Assistant
 /** Whether recording is supported. Browsers expose the microphone only on HTTPS and localhost. */
 const records = Boolean(navigator.mediaDevices && globalThis.MediaRecorder);
 const recorder = () => import('../files/recorder.tsx');
-
-/**
- * comesByKey reports whether the chat appears to have been opened by keyboard, in which case the composer
- * takes focus.
- */
-function comesByKey(): boolean {
-  const at = document.activeElement;
-  return (
-    matchMedia('(pointer: fine)').matches && (at === document.body || Boolean(at?.matches('.side :focus-visible')))
-  );
-}
 
 /** Whether the browser can auto-size a textarea in CSS, which avoids a forced layout. */
 const grows = CSS.supports('field-sizing', 'content');

@@ -19,7 +19,7 @@ const keys: Record<keyof typeof t.shortcuts, string[][]> = {
   edit: [['↑']],
   send: [['Enter']],
   line: [['Shift', 'Enter']],
-  help: [['?']],
+  help: [[isMac ? '⌘' : 'Ctrl', '/']],
 };
 
 export const Shortcuts = () => (

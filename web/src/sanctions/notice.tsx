@@ -2,6 +2,7 @@
 
 import { signal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
+import { t } from '../i18n/index.ts';
 import { route, toSettings } from '../route.ts';
 import { autosave, load } from '../store/persist.ts';
 import { serverNow } from '../store/time.ts';
@@ -37,7 +38,7 @@ export function SanctionNotice() {
     <p class="strip sanction-notice" role="status">
       <Icon name="warn" small />
       <span class="grow">{limited ? strings.limitedNotice : strings.contentNotice}</span>
-      <a href={toSettings('status')}>{strings.details}</a>
+      <a href={toSettings('status')}>{t.details}</a>
     </p>
   );
 }

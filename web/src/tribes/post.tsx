@@ -145,7 +145,7 @@ export function Post({ item, renew, rights, pinned, away, looked, children }: Po
           {strings.share}
         </button>
         <span class="grow" />
-        {item.views && <span class="small faint num seen-by">{strings.views(item.views)}</span>}
+        {item.views && <span class="small faint num seen-by">{t.views(item.views)}</span>}
         <button
           class="button hushed"
           aria-label={strings.favourite}

@@ -60,3 +60,21 @@ export function focusList(event: KeyboardEvent, anyKey = false) {
   if (list) itemsOf(list)[0]?.focus();
   event.preventDefault();
 }
+
+const composer = () => document.getElementById('write');
+
+/** focusComposer focuses the open chat's composer, except on a touch screen, where the keyboard would cover the chat. */
+export function focusComposer() {
+  if (!matchMedia('(pointer: coarse)').matches) composer()?.focus({ preventScroll: true });
+}
+
+/** redirectTyping focuses the composer if a key would type or paste text, so that the text arrives there. */
+export function redirectTyping(event: KeyboardEvent) {
+  const target = event.target as HTMLElement;
+  const hasCommandKey = (event.ctrlKey || event.metaKey) && !event.getModifierState('AltGraph');
+  const types = hasCommandKey ? event.code === 'KeyV' : /^(.|Dead|Process)$/u.test(event.key);
+  const activates = event.key === ' ' && target.matches('button, summary, video, audio, [role=button]');
+  if (types && !activates && !acceptsText(target)) composer()?.focus({ preventScroll: true });
+}
+
+export const acceptsText = (element: Element) => element.matches('input, textarea, select, [contenteditable]');

@@ -151,7 +151,7 @@ export const en = {
   seesNothing: 'They won’t know you’ve seen this until you accept or reply.',
   messageRequest: 'Message request',
   requestMessagesLeft: (n: number) =>
-    `You can send ${n === 1 ? '1 more message' : `${n} messages`} until your request is accepted.`,
+    `You can send ${n === 1 ? '1 more message' : `${n} more messages`} before they accept.`,
   requestLimitReached: 'You can send more messages after your request is accepted.',
   accept: 'Accept',
   deleteChatSays: 'This chat will be deleted from all your devices. The user stays blocked and won’t be notified.',

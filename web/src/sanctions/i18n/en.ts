@@ -31,7 +31,6 @@ export const en = {
   indefinite: 'No end date',
   limitedNotice: 'Your account is limited.',
   contentNotice: 'Moderators removed or hid some of your content.',
-  details: 'Details',
   appeal: 'Appeal',
   appealField: 'Why is this decision wrong?',
   appealHint: 'A moderator will review the decision. You can appeal it only once.',

@@ -31,7 +31,6 @@ export const zh: Strings = {
   indefinite: '无限期',
   limitedNotice: '你的账号已受限。',
   contentNotice: '审核员删除或下架了你的部分内容。',
-  details: '详情',
   appeal: '申诉',
   appealField: '你为什么认为此决定有误？',
   appealHint: '审核员将复核此决定。每项决定只能申诉一次。',

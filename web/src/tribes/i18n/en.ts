@@ -9,7 +9,6 @@ export const en = {
   streams: { feed: 'Feed', discover: 'Discover', recommended: 'For you' },
   streamsTitle: 'Browse',
   findTribes: 'Find tribes',
-  views: plural('en', { one: '# view', other: '# views' }),
   findPeople: 'Find your community',
   chooseTribe: 'Select a tribe',
   whatATribeIs: 'A tribe is a community with its own posts, chats and rules.',

@@ -8,7 +8,6 @@ export const ru: Strings = {
   streams: { feed: 'Лента', discover: 'Поиск', recommended: 'Для вас' },
   streamsTitle: 'Обзор',
   findTribes: 'Найти племена',
-  views: russian('# просмотр', '# просмотра', '# просмотров'),
   findPeople: 'Найдите единомышленников',
   chooseTribe: 'Выберите племя',
   whatATribeIs: 'Племя — это сообщество со своими записями, чатами и правилами.',

@@ -8,7 +8,6 @@ export const zh: Strings = {
   streams: { feed: '动态', discover: '发现', recommended: '推荐' },
   streamsTitle: '浏览',
   findTribes: '查找部落',
-  views: chinese('# 次浏览'),
   findPeople: '找到志同道合的人',
   chooseTribe: '选择一个部落',
   whatATribeIs: '部落是拥有自己的帖子、群聊和规则的社区。',
