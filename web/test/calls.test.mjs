@@ -9,6 +9,7 @@ import {
   answersCall,
   callIsOver,
   callPair,
+  callScreen,
   callStatusIs,
   callUser,
   decodesMedia,
@@ -79,14 +80,20 @@ browserTest('calls: a group call is a mesh that outlasts its caller', async (fix
   await callIsOver(group, bob, cat);
 });
 
-browserTest('calls: a denied microphone ends the call on both screens', async (fixture) => {
+browserTest('calls: a user who answers without a microphone listens, and can unmute later', async (fixture) => {
   const [ann, bob] = [await callUser(fixture, 'Ann'), await callUser(fixture, 'Bob', { permissions: [] })];
   const talk = await fixture.direct(ann, bob);
   await ann.opens('Bob');
   await startsCall(ann);
   await answersCall(bob);
-  await callStatusIs(bob, 'Microphone blocked');
-  await callStatusIs(ann, 'Call declined');
+  await decodesMedia(bob);
+  await callScreen(bob).getByText('Allow microphone access').waitFor();
+  await callScreen(ann).getByRole('img', { name: 'Microphone off' }).waitFor();
+  await fixture.screenshot(bob, 'call-listening');
+  await bob.context.grantPermissions(['microphone']);
+  await pressesInCall(bob, 'Unmute');
+  await decodesMedia(ann, { video: false });
+  await pressesInCall(bob, 'Hang up');
   await callIsOver(talk, ann, bob);
 });
 

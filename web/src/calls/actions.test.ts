@@ -173,6 +173,21 @@ test('without a microphone, no one is called', async () => {
   expect([status(), deviceProblem.value?.cause, requests]).toEqual(['no_microphone', 'missing', []]);
 });
 
+test('without a microphone, an answer joins muted, and unmuting tries the microphone again', async () => {
+  getUserMedia.mockImplementation((c) => (c.audio ? Promise.reject({ name: 'NotFoundError' }) : capture(c)));
+  await ring(direct);
+  answerCall(direct, state.call_id!, true);
+  await wait();
+  await setMuted(false);
+  expect([sent('Calls.Join').length, leaves()]).toEqual([1, []]);
+  expect(localMedia.value).toMatchObject({ muted: true, camera: true });
+  expect(deviceProblem.value).toEqual({ device: 'microphone', cause: 'missing' });
+  getUserMedia.mockImplementation(capture);
+  await setMuted(false);
+  expect(localMedia.value).toMatchObject({ muted: false, audio: { live: true, enabled: true } });
+  expect(deviceProblem.value).toBeUndefined();
+});
+
 test('without a camera, a video call continues with voice', async () => {
   getUserMedia.mockImplementation((c) => (c.video ? Promise.reject({ name: 'NotAllowedError' }) : capture(c)));
   await join(direct);

@@ -26,7 +26,7 @@ export const canSendVideo = computed(
 export const startCall = (conversation: number, video: boolean, ring?: string[]) =>
   begin({ conversation_id: conversation, video, ring });
 
-/** answerCall joins a call, whether or not it rings. */
+/** answerCall joins a call, whether or not it rings. Without a microphone, the user only listens. */
 export const answerCall = (conversation: number, id: number, video: boolean) =>
   begin({ conversation_id: conversation, call_id: id, video });
 
@@ -79,8 +79,9 @@ function begin(request: JoinCallRequest) {
 
   const finished = new Promise<void>((resolve) => ended.signal.addEventListener('abort', () => resolve()));
   const run = async () => {
+    const isAnswer = Boolean(request.call_id || incoming);
     // The permission prompt can stay open after the user hangs up.
-    if (ended.signal.aborted || !(await Promise.race([openDevices(video), finished]))) {
+    if (ended.signal.aborted || !(await Promise.race([openDevices(video, isAnswer), finished]))) {
       report({ end: 'no_microphone' });
       return incoming && leave(conversation, incoming.id, 'DECLINE');
     }

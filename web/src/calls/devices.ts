@@ -9,6 +9,9 @@ type Source = DeviceProblem['device'];
 /** Counts requests, so that a capture is discarded if the user changes their mind or hangs up while it starts. */
 const generation = { audio: 0, video: 0 };
 
+/** Whether openDevices has succeeded for the current call. Until then, the controls must not start a capture. */
+let isOpen = false;
+
 /** Whether to turn the camera back on when screen sharing stops. */
 let resumeCamera = false;
 
@@ -37,7 +40,7 @@ const causes: Record<string, DeviceProblem['cause']> = {
 async function capture(source: Source, opened?: MediaStreamTrack): Promise<boolean> {
   const kind = source === 'microphone' ? 'audio' : 'video';
   const started = ++generation[kind];
-  deviceProblem.value = undefined;
+  reportProblem(source, undefined);
   try {
     const track = opened ?? (await open(source)).getTracks()[0]!;
     if (started !== generation[kind]) {
@@ -53,9 +56,15 @@ async function capture(source: Source, opened?: MediaStreamTrack): Promise<boole
   } catch (error) {
     const cause = causes[(error as Error).name] ?? 'unavailable';
     const closedPicker = source === 'screen' && cause === 'denied';
-    if (started === generation[kind] && !closedPicker) deviceProblem.value = { device: source, cause };
+    if (started === generation[kind] && !closedPicker) reportProblem(source, cause);
     return false;
   }
+}
+
+/** reportProblem sets or clears `deviceProblem`. Video never hides the reason why the user cannot be heard. */
+function reportProblem(device: Source, cause: DeviceProblem['cause'] | undefined) {
+  if (device !== 'microphone' && deviceProblem.value?.device === 'microphone') return;
+  deviceProblem.value = cause && { device, cause };
 }
 
 /** open falls back to the default device if the chosen one fails. */
@@ -95,8 +104,11 @@ function devicesChanged() {
   if (localMedia.value.audio?.readyState === 'ended') void capture('microphone');
 }
 
-/** openDevices starts capture for a call, and reports whether there is a microphone. The camera is optional. */
-export async function openDevices(video: boolean): Promise<boolean> {
+/**
+ * openDevices starts capture for a call, and reports whether the call can go ahead. The camera is optional. If the
+ * microphone fails and `mayOnlyListen` is true, the call starts muted.
+ */
+export async function openDevices(video: boolean, mayOnlyListen: boolean): Promise<boolean> {
   const started = ++generation.audio;
   deviceProblem.value = undefined;
   navigator.mediaDevices.addEventListener('devicechange', devicesChanged);
@@ -108,30 +120,41 @@ export async function openDevices(video: boolean): Promise<boolean> {
     for (const track of both?.getTracks() ?? []) track.stop();
     return false;
   }
-  if (!(await capture('microphone', both?.getAudioTracks()[0]))) return false;
+  const capturing = capture('microphone', both?.getAudioTracks()[0]);
+  const attempt = generation.audio;
+  const hasMicrophone = await capturing;
+  if (attempt !== generation.audio || !(hasMicrophone || mayOnlyListen)) return false;
+  isOpen = true;
+  if (!hasMicrophone) update({ muted: true });
   if (video) void capture('camera', both?.getVideoTracks()[0]);
   return true;
 }
 
 export function closeDevices() {
   navigator.mediaDevices?.removeEventListener('devicechange', devicesChanged);
+  isOpen = false;
   generation.audio++;
   localMedia.value.audio?.stop();
   stopVideo();
   update({ audio: undefined, muted: false });
 }
 
-export const setMuted = (muted: boolean) => update({ muted });
+/** setMuted tries the microphone again if the user unmutes without one, and stays muted if that fails. */
+export async function setMuted(muted: boolean) {
+  const needsMicrophone = !muted && isOpen && !localMedia.value.audio;
+  if (needsMicrophone) await capture('microphone');
+  if (!needsMicrophone || localMedia.value.audio) update({ muted });
+}
 
 /** setCamera also stops screen sharing. */
 export async function setCamera(on: boolean) {
-  if (on && localMedia.value.audio) await capture('camera');
+  if (on && isOpen) await capture('camera');
   else stopVideo();
 }
 
 /** shareScreen sends the screen in place of the camera. Browsers allow it only in response to a click or a key. */
 export async function shareScreen(on: boolean) {
-  if (!localMedia.value.audio || on === localMedia.value.screen) return;
+  if (!isOpen || on === localMedia.value.screen) return;
   if (on) {
     resumeCamera = localMedia.value.camera;
     await capture('screen');
@@ -141,6 +164,6 @@ export async function shareScreen(on: boolean) {
 
 export async function chooseDevice(kind: MediaDeviceKind, id: string) {
   chosenDevices.value = { ...chosenDevices.value, [kind]: id };
-  if (kind === 'audioinput' && localMedia.value.audio) await reopen('microphone');
+  if (kind === 'audioinput' && isOpen) await reopen('microphone');
   if (kind === 'videoinput' && localMedia.value.camera) await reopen('camera');
 }

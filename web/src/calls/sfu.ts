@@ -195,7 +195,7 @@ class Sfu implements Transport {
       connection: this.#connected && remote && trusted ? 'connected' : waiting,
       audio: playable(microphone?.track),
       video: playable((screen ?? camera)?.track),
-      muted: Boolean(microphone?.isMuted),
+      muted: microphone?.isMuted ?? true,
       camera: camera?.isMuted === false,
       screen: screen?.isMuted === false,
     };

@@ -72,7 +72,7 @@ export interface IncomingCall {
 }
 
 export interface LocalMedia extends Sending {
-  /** The microphone. It is disabled while muted. */
+  /** The microphone. It is disabled while muted, and absent if the user joined without one. */
   audio?: MediaStreamTrack;
   /** The camera or the shared screen. */
   video?: MediaStreamTrack;
@@ -88,7 +88,7 @@ export const ongoingCalls = signal<ReadonlyMap<number, CallState>>(new Map());
 
 export const localMedia = signal<LocalMedia>({ muted: false, camera: false, screen: false });
 
-/** deviceProblem is the last capture failure. The next attempt clears it. */
+/** deviceProblem is the last capture failure. The next attempt clears it. The microphone's takes priority. */
 export const deviceProblem = signal<DeviceProblem | undefined>(undefined);
 
 /** devices lists the microphones, cameras and speakers during a call. */
