@@ -62,6 +62,8 @@ browserTest(
     await bob.row('Secret chat').click();
     await bob.log.getByText('canary at').waitFor();
 
+    await choosesInChatMenu(ann, 'Mute');
+    await ann.page.getByRole('menuitem').last().click();
     await button(ann.page, 'Search in this chat').click();
     await ann.search.fill('canary');
     await ann.chats.getByRole('link', { name: 'canary at' }).waitFor();
@@ -80,6 +82,13 @@ browserTest(
     await sheet(bob).waitFor({ state: 'detached' });
     for (const person of [ann, bob]) await button(person.log, /Photo/).waitFor({ state: 'detached' });
 
+    await ann.page
+      .getByRole('link')
+      .filter({ has: ann.page.getByRole('heading', { name: 'Bob' }) })
+      .click();
+    await ann.page.getByText('Push notifications still arrive').waitFor(); // The engine has kept the chat muted.
+    await fixture.screenshot(ann, 'secret-muted');
+    await ann.page.goBack();
     await choosesInChatMenu(ann, 'End secret chat');
     await confirms(ann, 'Delete');
     await bob.page.getByText('This secret chat has ended.').waitFor();

@@ -113,7 +113,7 @@ export function chatMenu(event: Event, d: Dialog) {
         set(d, 'pinned', place, enqueue('Dialogs.SetPinned', { conversation_id, place }));
       },
     },
-    !isSaved(d) && !secret && muteItem(d, menuPosition(event)),
+    !isSaved(d) && muteItem(d, menuPosition(event)),
     isUnread(d)
       ? {
           icon: 'read',

@@ -1,7 +1,8 @@
 // The encryption rows of the chat details and profile screens.
 
 import { t } from '../i18n/all.ts';
-import type { Dialog } from '../store/dialog.ts';
+import { MuteSettings } from '../push/mute.tsx';
+import { isMuted, type Dialog } from '../store/dialog.ts';
 import { Icon } from '../ui/icons.tsx';
 import { RowLabel, Select } from '../ui/rows.tsx';
 import { openSafetyNumber } from './safety.tsx';
@@ -34,6 +35,7 @@ export function SecretChatRows({ dialog: d }: { dialog: Dialog }) {
   const chat = d.conversation_id!;
   return (
     <>
+      <MuteSettings dialog={d} hint={isMuted(d) ? strings.mutedSecretHint : undefined} />
       {chatStates.value.get(chat)?.block?.reason !== 'closed' && (
         <Select
           name={t.selfDestruct}
