@@ -60,10 +60,14 @@ browserTest('payments: a user buys a T-shirt, and deletes the saved payment data
     bot.call('answerShippingQuery', { shipping_query_id: (await bot.next('shipping_query')).id, ...answer });
   await answerShipping({ ok: false, error_message: 'Please add a postal code.' });
   await sees(sheet, 'Please add a postal code.', 'declined');
+  const focusIsOn = (hasText) => sheet.locator(':focus', { hasText }).waitFor();
+  await focusIsOn('Please add a postal code.');
   await click(sheet, 'Try again');
+  await focusIsOn('Continue');
   await sheet.getByLabel('Postal code').fill('10115');
   await click(sheet, 'Continue');
   await answerShipping({ ok: true, shipping_options: [option('Standard', 400), option('Express', 950)] });
+  await focusIsOn('Express');
   await sheet.getByRole('radio', { name: 'Express' }).check();
   await sees(sheet, 'Pay $29.50', 'total');
 

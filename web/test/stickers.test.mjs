@@ -108,7 +108,13 @@ browserTest('a user creates a sticker pack, and another installs it from a messa
   // The link opens the pack, where its creator can edit and delete it.
   await ann.page.goto(link);
   await click(dialog(ann), 'Edit');
-  await click(dialog(ann), 'Remove sticker 2');
+  await click(dialog(ann), 'Move sticker 2 earlier');
+  await dialog(ann).getByLabel('Move sticker 1 to the end').and(ann.page.locator(':focus')).waitFor();
+  await click(dialog(ann), 'Save');
+  const pack_id = decodeURIComponent(link.split('/').at(-1));
+  await until('🍅', async () => (await bob.call('Stickers.GetPack', { pack_id })).pack.stickers[1].emoji);
+  await click(dialog(ann), 'Edit');
+  await click(dialog(ann), 'Remove sticker 1');
   await click(dialog(ann), 'Save');
   await until(1, async () => (await bob.call('Stickers.List', {})).packs[0].sticker_count);
   await click(dialog(ann), 'Delete');

@@ -1,6 +1,7 @@
 // The checkout sheet. Its step follows the state of the order.
 
 import { type Signal, useSignal } from '@preact/signals';
+import { useLayoutEffect } from 'preact/hooks';
 import { httpCall } from '../api/http.ts';
 import { call } from '../api/socket.ts';
 import type { Invoice, LabeledPrice, Order, OrderInfo, PaymentFormRequest, PaymentFormResponse } from '@kith/sdk/types';
@@ -35,6 +36,7 @@ function Checkout({ message, form }: { message: PaymentFormRequest; form: Paymen
     () => call('Payments.GetOrder', { order_id }),
     (reply) => show(reply.order),
   );
+  useLayoutEffect(focusStep, [order.value?.state, order.value?.failure]);
   const begin = async () =>
     show((await call('Payments.Begin', { ...message, order_info: info.value, save: save.value })).order);
   return (
@@ -50,6 +52,14 @@ function Checkout({ message, form }: { message: PaymentFormRequest; form: Paymen
   );
 }
 
+/**
+ * focusStep focuses the current step, because the button that led to it is gone. It does not focus the step's main
+ * button, where a repeated Enter would pay.
+ */
+function focusStep() {
+  document.querySelector<HTMLElement>('.checkout-step')?.focus();
+}
+
 interface DetailsProps {
   form: PaymentFormResponse;
   info: Signal<OrderInfo>;
@@ -63,7 +73,7 @@ function Details({ form: { invoice = {}, last_order }, info, save, submit }: Det
     save.value = on;
   };
   return (
-    <form class="form scroll payment-form" onSubmit={run(submit)}>
+    <form class="form scroll payment-form checkout-step" tabIndex={-1} onSubmit={run(submit)}>
       <Price label={invoice.title} amount={totalOf(invoice.prices)} invoice={invoice} strong />
       {last_order?.state === 'PAID' && <p class="small payment-notice">{strings.alreadyPaid}</p>}
       <DetailFields invoice={invoice} info={info} />
@@ -93,7 +103,7 @@ function Review({ form: { invoice = {}, provider }, order, show }: ReviewProps) 
   const pay = async () =>
     show({ ...order, state: 'AWAITING_PAYMENT', url: await openPaymentPage(order, shipping.value?.id) });
   return (
-    <form class="form scroll payment-form" onSubmit={run(pay)}>
+    <form class="form scroll payment-form checkout-step" tabIndex={-1} onSubmit={run(pay)}>
       {order.shipping_options && (
         <>
           <h3>{strings.shippingMethod}</h3>

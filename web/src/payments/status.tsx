@@ -10,7 +10,11 @@ export function OrderStatus({ order, restart }: { order: Order; restart: () => v
   const [icon, title, ...lines] = describe(order);
   return (
     <>
-      <div class={`nothing scroll payment-status ${order.failure ? 'bad' : ''}`} role="status">
+      <div
+        class={`nothing scroll payment-status checkout-step ${order.failure ? 'bad' : ''}`}
+        role="status"
+        tabIndex={-1}
+      >
         <Icon name={icon} />
         <h2>{title}</h2>
         {lines.map((line) => (

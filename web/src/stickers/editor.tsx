@@ -54,6 +54,13 @@ export function PackEditor({ pack, done }: { pack: StickerPack; done: (id: strin
     }
     busy.value = '';
   };
+  /** moveEarlier moves a sticker back by one place. The first sticker becomes the last. */
+  const moveEarlier = (index: number, button: HTMLElement) => {
+    const next = items.value.filter((_, i) => i !== index);
+    next.splice(index ? index - 1 : next.length, 0, items.value[index]!);
+    items.value = next;
+    requestAnimationFrame(() => button.focus()); // An element loses the focus when it moves.
+  };
   const save = async (e: Event) => {
     e.preventDefault();
     [busy.value, errors.value] = ['saving', []];
@@ -132,6 +139,15 @@ export function PackEditor({ pack, done }: { pack: StickerPack; done: (id: strin
           {items.value.map((item, i) => (
             <li key={item.ref}>
               {item.blob ? <NewImage blob={item.blob} /> : <StickerImage sticker={{ media: { ref: item.ref } }} />}
+              <button
+                type="button"
+                class="icon sticker-move"
+                disabled={disabled || items.value.length === 1}
+                aria-label={i ? strings.moveEarlier(i + 1) : strings.moveToEnd}
+                onClick={(e) => moveEarlier(i, e.currentTarget)}
+              >
+                <Icon name="back" small />
+              </button>
               <button
                 type="button"
                 class="icon"

@@ -22,6 +22,8 @@ export const en = {
   unavailable: 'Sticker unavailable',
   offline: 'Connect to the internet to load stickers.',
   emojiFor: (n: number) => `Emoji for sticker ${n}`,
+  moveEarlier: (n: number) => `Move sticker ${n} earlier`,
+  moveToEnd: 'Move sticker 1 to the end',
   removeSticker: (n: number) => `Remove sticker ${n}`,
   packFull: (limit: number) => `A pack can have up to ${limit} stickers.`,
   notImage: (name: string) => `Can’t open ${name}. Choose a PNG, JPEG, WebP or GIF image.`,

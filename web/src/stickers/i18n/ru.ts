@@ -22,6 +22,8 @@ export const ru: Strings = {
   unavailable: 'Стикер недоступен',
   offline: 'Подключитесь к интернету, чтобы загрузить стикеры.',
   emojiFor: (n) => `Эмодзи для стикера ${n}`,
+  moveEarlier: (n) => `Переместить стикер ${n} ближе к началу`,
+  moveToEnd: 'Переместить стикер 1 в конец',
   removeSticker: (n) => `Удалить стикер ${n}`,
   packFull: (limit) => `В наборе может быть не больше ${limit} стикеров.`,
   notImage: (name) => `Не удалось открыть ${name}. Выберите картинку PNG, JPEG, WebP или GIF.`,

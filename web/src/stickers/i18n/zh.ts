@@ -21,6 +21,8 @@ export const zh: Strings = {
   unavailable: '贴纸不可用',
   offline: '请连接网络以加载贴纸。',
   emojiFor: (n) => `第 ${n} 张贴纸的表情`,
+  moveEarlier: (n) => `前移第 ${n} 张贴纸`,
+  moveToEnd: '将第 1 张贴纸移到最后',
   removeSticker: (n) => `移除第 ${n} 张贴纸`,
   packFull: (limit) => `一个贴纸包最多可包含 ${limit} 张贴纸。`,
   notImage: (name) => `无法打开 ${name}。请选择 PNG、JPEG、WebP 或 GIF 图片。`,
