@@ -53,9 +53,13 @@ browserTest('a spammer is reported, limited by keyboard, appeals and wins', asyn
   await ann.seesNoMore('Cheap boots, today only');
 
   await eve.page.getByRole('status').filter({ hasText: 'Your account is limited.' }).getByRole('link').waitFor();
-  await eve.writes('Last chance');
-  await eve.log.getByText('you cannot contact strangers').waitFor();
+  await eve.page.getByText('You can’t write here while your account is limited.').waitFor();
   await fixture.screenshot(eve, 'sanctions-refused');
+  const zoe = await fixture.apiUser('Zoe');
+  const talk = await fixture.direct(eve, zoe);
+  await eve.opens('Zoe');
+  await eve.writes('I can still reply');
+  await until('I can still reply', async () => (await zoe.dialog(talk)).state.last?.body.content.text.text);
   await eve.search.fill('@spambot');
   await eve.page.getByRole('link', { name: 'Account status' }).click();
   const limit = eve.page.getByRole('article', { name: 'Account limited' });

@@ -20,6 +20,7 @@ import { Lazy } from '../ui/lazy.tsx';
 import { UserBadge } from '../ui/badge.tsx';
 import { presenceLabel } from '../profiles/presence.ts';
 import { toChat } from '../route.ts';
+import { useLimitedIn } from '../sanctions/state.ts';
 import { searchIn } from '../search/state.ts';
 import { formatDuration, t } from '../i18n/index.ts';
 import { isRequested, isTranslatable, loadTranslationView } from '../translate/state.ts';
@@ -127,7 +128,7 @@ export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number 
       ) : isBot(d.peer) && !d.state?.last ? (
         <Lazy load={loadBotStart} what="BotStartBar" props={{ dialog: d }} />
       ) : may(d, 'send') ? (
-        <Composer key={conversation} dialog={d} />
+        <ComposerUnlessLimited key={conversation} dialog={d} />
       ) : isService(d) ? (
         <Lazy load={() => import('../service/chat.tsx')} what="ServiceFooter" props={{ dialog: d }} quiet />
       ) : d.info?.custom_rights ? (
@@ -137,6 +138,12 @@ export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number 
       )}
     </section>
   );
+}
+
+function ComposerUnlessLimited({ dialog: d }: { dialog: Dialog }) {
+  const limited = useLimitedIn(d.conversation_id!, d.peer ? d.state?.last?.seq : undefined);
+  if (limited) return <Lazy load={() => import('../sanctions/notice.tsx')} what="LimitedFooter" quiet />;
+  return <Composer dialog={d} />;
 }
 
 /** Loads the action bar for message requests and blocked chats. */

@@ -7,7 +7,7 @@ import { route, toSettings } from '../route.ts';
 import { autosave, load } from '../store/persist.ts';
 import { serverNow } from '../store/time.ts';
 import { Icon } from '../ui/icons.tsx';
-import { ownSanctions } from './state.ts';
+import { isLimited, ownSanctions } from './state.ts';
 import { strings } from './strings.ts';
 import './sanctions.css';
 
@@ -29,7 +29,7 @@ export function SanctionNotice() {
     if (viewing) seenThrough.value = Math.max(0, ...all.map((s) => s.at!));
   }, [viewing, all]);
   const since = Math.max(seenThrough.value ?? Infinity, serverNow() - noticePeriod);
-  const limited = all.some((s) => s.kind === 'LIMITED' && s.state === 'ACTIVE');
+  const limited = isLimited.value;
   const unseen = all.some(
     (s) => (s.kind === 'REMOVED' || s.kind === 'DELISTED') && s.state !== 'LIFTED' && s.at! > since,
   );
@@ -42,3 +42,6 @@ export function SanctionNotice() {
     </p>
   );
 }
+
+/** LimitedFooter replaces the composer in a chat where a limited user cannot write. */
+export const LimitedFooter = () => <p class="closed small soft">{strings.limitedHere}</p>;

@@ -30,6 +30,7 @@ export const en = {
   ends: 'Ends',
   indefinite: 'No end date',
   limitedNotice: 'Your account is limited.',
+  limitedHere: 'You can’t write here while your account is limited.',
   contentNotice: 'Moderators removed or hid some of your content.',
   appeal: 'Appeal',
   appealField: 'Why is this decision wrong?',

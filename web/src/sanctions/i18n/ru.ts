@@ -31,6 +31,7 @@ export const ru: Strings = {
   ends: 'Окончание',
   indefinite: 'Бессрочно',
   limitedNotice: 'Ваш аккаунт ограничен.',
+  limitedHere: 'Вы не можете писать здесь, пока аккаунт ограничен.',
   contentNotice: 'Модераторы удалили или скрыли ваш контент.',
   appeal: 'Обжаловать',
   appealField: 'Почему это решение ошибочно?',

@@ -30,6 +30,7 @@ export const zh: Strings = {
   ends: '结束时间',
   indefinite: '无限期',
   limitedNotice: '你的账号已受限。',
+  limitedHere: '账号受限期间，你无法在此发言。',
   contentNotice: '审核员删除或下架了你的部分内容。',
   appeal: '申诉',
   appealField: '你为什么认为此决定有误？',
