@@ -85,12 +85,15 @@ browserTest('a typed mention notifies, and a caption is formatted and edited', a
   await ann.writes(`@bob, @${username}, @nobody, \`@all\` and @all!`);
   await until(`${bob.id},${cat.id},code,mention_all`, async () => marks((await last())?.text?.entities));
 
-  await ann.page.getByRole('button', { name: 'Add', exact: true }).click();
-  const [chooser] = await Promise.all([
-    ann.page.waitForEvent('filechooser'),
-    ann.page.getByRole('menuitem', { name: 'Photo or video' }).click(),
-  ]);
-  await chooser.setFiles(await sampleImage('bay'));
+  const choosePhoto = async () => {
+    await ann.page.getByRole('button', { name: 'Add', exact: true }).click();
+    const [chooser] = await Promise.all([
+      ann.page.waitForEvent('filechooser'),
+      ann.page.getByRole('menuitem', { name: 'Photo or video' }).click(),
+    ]);
+    await chooser.setFiles(await sampleImage('bay'));
+  };
+  await choosePhoto();
   const caption = ann.page.getByRole('textbox', { name: 'Caption' });
   await caption.fill('At **dawn**, @Bob');
   await caption.selectText();
@@ -101,4 +104,13 @@ browserTest('a typed mention notifies, and a caption is formatted and edited', a
   await until('At **dawn**, @Bob', () => ann.field.inputValue());
   await ann.writes('At *noon*');
   await ann.log.getByRole('emphasis').getByText('noon').waitFor();
+
+  await choosePhoto();
+  await caption.fill('As **typed**');
+  await ann.page.getByRole('dialog').getByRole('button', { name: 'Send' }).click({ button: 'right' });
+  await ann.page.keyboard.press('Escape'); // It closes only the menu.
+  await ann.page.getByRole('dialog').getByRole('button', { name: 'Send' }).click({ button: 'right' });
+  await fixture.screenshot(ann, 'caption-menu');
+  await ann.page.getByRole('menuitem', { name: 'Send without formatting' }).click();
+  await until('As **typed**', async () => (await last()).image?.caption);
 });

@@ -324,7 +324,10 @@ browserTest(
     await fits(bob);
     await post(bob, 'Film 6.').scrollIntoViewIfNeeded();
     await opens(bob, 'Film 1.');
-    await comments(bob, 'The first was the best');
+    await bob.page.getByRole('textbox', { name: 'Write a comment' }).fill('The *first* was the best');
+    await button(bob, 'Send').click({ button: 'right' });
+    await bob.page.getByRole('menuitem', { name: 'Send without formatting' }).click();
+    await comment(bob, 'The *first* was the best').waitFor();
     await bob.page.keyboard.press('Escape');
     const back = post(bob, 'Film 1.').getByRole('link', { name: '1 comment', exact: true });
     await until(true, () =>

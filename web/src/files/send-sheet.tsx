@@ -12,6 +12,7 @@ import { setDraft, draftIn } from '../messages/drafts.ts';
 import { applyInput, asText, type RichText } from '../messages/entities.ts';
 import { parseMarkdown } from '../messages/markdown.ts';
 import { useTextTools } from '../messages/text-tools.tsx';
+import { unformattedMenu } from '../messages/unformatted-menu.ts';
 import type { Dialog } from '../store/dialog.ts';
 import { formatBytes, t } from '../i18n/index.ts';
 import { maxEncryptedBytes } from './content.ts';
@@ -65,12 +66,17 @@ function SendSheet({ dialog: d, asDocuments }: { dialog: Dialog; asDocuments: bo
   const conversation = d.conversation_id!;
   const { text: draft = '', entities } = draftIn(conversation);
   const drafted = draft.length <= longestCaption; // Use the draft as the caption if it fits.
-  const [caption, documents, once, asked] = [
+  const [caption, documents, once] = [
     useSignal<RichText>(drafted ? { text: draft, marks: entities } : { text: '' }),
     useSignal(asDocuments),
     useSignal(false),
-    useSignal(false),
   ];
+  /** Once the user has asked to send, `asked` holds the function that parses the caption. */
+  const asked = useSignal<typeof parseMarkdown | undefined>(undefined);
+  const submit = (e: Event, parse = parseMarkdown) => {
+    e.preventDefault();
+    asked.value = parse;
+  };
   const original = useSignal(false);
   const field = useRef<HTMLTextAreaElement>(null);
   const tools = useTextTools(field, caption.value, (next) => {
@@ -89,14 +95,15 @@ function SendSheet({ dialog: d, asDocuments }: { dialog: Dialog; asDocuments: bo
   const notOnce = once.value && !mayOnce; // Block sending instead of silently turning off view once.
   useEffect(() => {
     if (!offered.value.length) closeSheet();
-    if (!asked.value || all.some((f) => !f.kind)) return;
-    asked.value = false;
+    const parse = asked.value;
+    if (!parse || all.some((f) => !f.kind)) return;
+    asked.value = undefined;
     if (!all.length || notOnce) return;
     closeSheet();
     if (matchMedia('(pointer: fine)').matches) setTimeout(() => document.getElementById('write')?.focus()); // Runs after the sheet restores focus.
     if (drafted) setDraft(conversation, { text: '', entities: [] });
     sendFiles(conversation, all as PickedFile[], {
-      caption: asText(parseMarkdown(caption.value)),
+      caption: asText(parse(caption.value)),
       documents: documents.value,
       original: mayBeOriginal && original.value,
       once: once.value,
@@ -110,10 +117,7 @@ function SendSheet({ dialog: d, asDocuments }: { dialog: Dialog; asDocuments: bo
   );
   const keys = (e: KeyboardEvent) => {
     if (tools.keys(e)) return;
-    if (e.key === 'Enter' && !e.shiftKey && !matchMedia('(pointer: coarse)').matches) {
-      e.preventDefault();
-      asked.value = true;
-    }
+    if (e.key === 'Enter' && !e.shiftKey && !matchMedia('(pointer: coarse)').matches) submit(e);
   };
   return (
     <Sheet
@@ -127,13 +131,7 @@ function SendSheet({ dialog: d, asDocuments }: { dialog: Dialog; asDocuments: bo
               : strings.sendFiles(all.length)
       }
     >
-      <form
-        class="form fixed offered"
-        onSubmit={(e) => {
-          e.preventDefault();
-          asked.value = true;
-        }}
-      >
+      <form class="form fixed offered" onSubmit={submit}>
         <div class="scroll">
           {tiles.length > 0 && (
             <ul class={`previews of-${Math.min(tiles.length, 5)}`}>
@@ -231,7 +229,7 @@ function SendSheet({ dialog: d, asDocuments }: { dialog: Dialog; asDocuments: bo
             <Icon name="plus" small />
             {strings.addMore}
           </button>
-          <button class="button main" disabled={!all.length || notOnce}>
+          <button class="button main" disabled={!all.length || notOnce} onContextMenu={unformattedMenu(submit)}>
             {t.send}
           </button>
         </footer>

@@ -10,6 +10,7 @@ import { asText, applyInput, type RichText } from '../messages/entities.ts';
 import { parseMarkdown } from '../messages/markdown.ts';
 import { useTextTools } from '../messages/text-tools.tsx';
 import { MessageText } from '../messages/message-text.tsx';
+import { unformattedMenu } from '../messages/unformatted-menu.ts';
 import { hasInteracted } from '../ui/clickjacking.ts';
 import { enqueue, lastError } from '../store/outbox.ts';
 import { me, nameOf, person } from '../store/state.ts';
@@ -267,10 +268,10 @@ function RoomComposer({ visit }: { visit: RoomSession }) {
       </p>
     );
   const ready = inside.value && draft.value.text.trim();
-  const submit = (e: Event) => {
+  const submit = (e: Event, parse = parseMarkdown) => {
     e.preventDefault();
     if (!ready) return;
-    const text = asText(parseMarkdown(draft.value));
+    const text = asText(parse(draft.value));
     draft.value = { text: '' };
     call('Rooms.Send', { conversation_id, content: { text } }).catch((no: KithError) => {
       lastError.value = no.code === 'offline' ? t.offline : no.message;
@@ -298,7 +299,7 @@ function RoomComposer({ visit }: { visit: RoomSession }) {
           if (e.key === 'Enter' && !e.shiftKey && !matchMedia('(pointer: coarse)').matches) submit(e);
         }}
       />
-      <button class="icon send" aria-label={t.send} disabled={!ready}>
+      <button class="icon send" aria-label={t.send} disabled={!ready} onContextMenu={unformattedMenu(submit)}>
         <Icon name="send" />
       </button>
     </form>

@@ -19,6 +19,7 @@ import { parseMarkdown, toMarkdown } from '../messages/markdown.ts';
 import { matching, useMembers } from '../messages/mentions.tsx';
 import { PollFields, request, emptyPoll, type PollDraft } from '../messages/new-poll.tsx';
 import { hostOf } from '../messages/spans.ts';
+import { unformattedMenu } from '../messages/unformatted-menu.ts';
 import type { Dialog } from '../store/dialog.ts';
 import { load, save } from '../store/persist.ts';
 import { enqueue } from '../store/outbox.ts';
@@ -110,10 +111,10 @@ function PostEditor({ dialog: d, rights, draft }: { dialog: Dialog; rights: Righ
   const ready =
     isValidAudience(readers) &&
     Boolean(poll ? request(poll) : (text.trim() || images.length || url) && (!url || hostOf(url)));
-  const submit = (e: Event) => {
+  const submit = (e: Event, parse = parseMarkdown) => {
     e.preventDefault();
     if (!ready) return;
-    const words = text.trim() ? withHashtags(parseMarkdown(draft.value)) : undefined;
+    const words = text.trim() ? withHashtags(parse(draft.value)) : undefined;
     const said = { text: words, ...(url && { link: preview?.ready() ?? { url } }) };
     if (poll) void enqueue('Polls.Create', { conversation_id, readers, ...request(poll)! });
     else if (!images.length) void enqueue('Messages.Send', { conversation_id, readers, content: { post: said } });
@@ -207,7 +208,7 @@ function PostEditor({ dialog: d, rights, draft }: { dialog: Dialog; rights: Righ
           <span class="grow small faint num">
             {!poll && text.length > longest - 500 && `${formatNumber(text.length)} / ${formatNumber(longest)}`}
           </span>
-          <button class="button main" disabled={!ready}>
+          <button class="button main" disabled={!ready} onContextMenu={poll ? undefined : unformattedMenu(submit)}>
             {strings.publish}
           </button>
         </footer>
@@ -387,11 +388,11 @@ export function edit(item: PostItem, renew: () => Promise<void>) {
   const draft = signal(toMarkdown(textOf(old)));
   const Edit = () => {
     const ready = Boolean(draft.value.text.trim() || itemsOf(old).length || old.post?.link || takesCaption(old));
-    const submit = (e: Event) => {
+    const submit = (e: Event, parse = parseMarkdown) => {
       e.preventDefault();
       if (!ready) return;
       closeSheet();
-      const words = withHashtags(parseMarkdown(draft.value));
+      const words = withHashtags(parse(draft.value));
       const content: Content = old.post
         ? { post: { ...old.post, text: words.text ? words : undefined } }
         : old.text
@@ -406,7 +407,7 @@ export function edit(item: PostItem, renew: () => Promise<void>) {
             <Text conversation={conversation_id} draft={draft} submit={submit} />
           </div>
           <footer class="ends">
-            <button class="button main" disabled={!ready}>
+            <button class="button main" disabled={!ready} onContextMenu={unformattedMenu(submit)}>
               {t.save}
             </button>
           </footer>

@@ -13,6 +13,7 @@ import { asText, type RichText } from '../messages/entities.ts';
 import { parseMarkdown, toMarkdown } from '../messages/markdown.ts';
 import { maskSpoilers } from '../messages/spans.ts';
 import { Origin } from '../messages/origin.tsx';
+import { unformattedMenu } from '../messages/unformatted-menu.ts';
 import { route, toComment, toTribe } from '../route.ts';
 import { pending, enqueue, type OutboxItem } from '../store/outbox.ts';
 import { dialog, me, nameOf, person } from '../store/state.ts';
@@ -555,11 +556,11 @@ function CommentComposer({
   const stop = () => {
     begun.value = edits ? { text: '' } : { ...begun.value, answers: undefined };
   };
-  const submit = (e: Event) => {
+  const submit = (e: Event, parse = parseMarkdown) => {
     e.preventDefault();
     if (!text.trim()) return;
     const written = begun.value;
-    const content = { text: asText(parseMarkdown(written)) };
+    const content = { text: asText(parse(written)) };
     begun.value = { text: '' };
     if (edits)
       enqueue('Messages.Edit', { conversation_id, seq: edits.seq!, content }).catch(() => {
@@ -605,7 +606,12 @@ function CommentComposer({
         {...field.props}
         onKeyDown={keys}
       />
-      <button class="icon send" aria-label={edits ? t.save : t.send} disabled={!text.trim()}>
+      <button
+        class="icon send"
+        aria-label={edits ? t.save : t.send}
+        disabled={!text.trim()}
+        onContextMenu={unformattedMenu(submit)}
+      >
         <Icon name={edits ? 'check' : 'send'} />
       </button>
     </form>

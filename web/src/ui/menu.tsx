@@ -25,6 +25,7 @@ interface MenuState extends MenuPosition {
   items: MenuItem[];
   above?: ComponentChildren;
   back: HTMLElement | null;
+  inSheet: boolean;
 }
 const opened = signal<MenuState | undefined>(undefined);
 
@@ -57,6 +58,7 @@ export function openMenu(
     items: items.filter((i) => typeof i === 'object'),
     above,
     back,
+    inSheet: at instanceof Event && Boolean((at.target as Element).closest('dialog.over')),
   };
 }
 
@@ -64,10 +66,19 @@ export const closeMenu = () => {
   opened.value = undefined;
 };
 
-/** Menu renders the open menu. Mount it once per page. */
-export function Menu() {
-  const menu = opened.value;
+/**
+ * Menu renders the open menu. Mount it once per page. A sheet mounts another, for the menus that its own events
+ * open, because the page behind a sheet is inert.
+ */
+export function Menu({ inSheet = false }) {
+  const menu = opened.value?.inSheet === inSheet ? opened.value : undefined;
   const box = useRef<HTMLDivElement>(null);
+  useLayoutEffect(
+    () => () => {
+      if (opened.peek()?.inSheet === inSheet) closeMenu();
+    },
+    [],
+  );
   useLayoutEffect(() => {
     const el = box.current;
     if (!menu || !el) return;

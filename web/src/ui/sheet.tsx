@@ -6,6 +6,7 @@ import { useLayoutEffect, useRef } from 'preact/hooks';
 import { hasInteracted } from './clickjacking.ts';
 import { t } from '../i18n/index.ts';
 import { Icon } from './icons.tsx';
+import { Menu } from './menu.tsx';
 
 const opened = signal<ComponentType | undefined>(undefined);
 
@@ -85,6 +86,7 @@ export function Sheet({ title, children }: { title: string; children: ComponentC
         </button>
       </header>
       {children}
+      <Menu inSheet />
     </dialog>
   );
 }
