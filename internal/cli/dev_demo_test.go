@@ -89,10 +89,28 @@ func TestDemo_IsPopulatedOnce(t *testing.T) {
 		}
 		for _, d := range list.Dialogs {
 			heads[d.ConversationId] = d.State.Head
+			if d.Info.Type == pb.Conversation_CHANNEL {
+				checkDemoViews(t, ctx, s.dial(t, ctx, "ann", nil), d.ConversationId)
+			}
 		}
 		if done, err := s.checkFiles(); err != nil || done.Objects == 0 {
 			t.Errorf("the town has the files %+v, want an image: %v", done, err)
 		}
+	}
+}
+
+// checkDemoViews checks that a channel's posts have views.
+func checkDemoViews(t *testing.T, ctx context.Context, reader *client.Client, channel uint64) {
+	t.Helper()
+	req, views := &pb.ViewsRequest{ConversationId: channel}, &pb.ViewsResponse{}
+	page := &pb.HistoryResponse{}
+	must(t, reader.Call(ctx, "Messages.History", &pb.HistoryRequest{ConversationId: channel}, page))
+	for _, e := range page.Events {
+		req.Seqs = append(req.Seqs, e.Seq)
+	}
+	must(t, reader.Call(ctx, "Channels.Views", req, views))
+	if !slices.ContainsFunc(views.Posts, func(p *pb.PostViews) bool { return p.Views > 1 }) {
+		t.Errorf("the channel's posts have the views %v, want several", views.Posts)
 	}
 }
 

@@ -55,7 +55,7 @@ func (t *Town) sendLine(ctx context.Context, c *chat) ([]action, error) {
 	return c.actionsOf(l, c.seqs[i]), nil
 }
 
-// actionsOf returns a line's follow-up calls: edit, pin, votes, reactions and revoke.
+// actionsOf returns a line's follow-up calls: edit, pin, votes, views, reactions and revoke.
 func (c *chat) actionsOf(l *Line, seq uint64) []action {
 	var actions []action
 	if l.Edit != "" {
@@ -71,6 +71,9 @@ func (c *chat) actionsOf(l *Line, seq uint64) []action {
 	}
 	for _, r := range l.Reactions {
 		for _, user := range r.By {
+			if c.Kind == "channel" { // A view also counts for earlier posts, so the oldest have the most.
+				actions = append(actions, action{user, "Channels.View", &pb.ViewRequest{ConversationId: c.id, Seq: seq}, &pb.ViewResponse{}})
+			}
 			req := &pb.ReactRequest{ConversationId: c.id, Seq: seq, Emoji: []string{r.Emoji}}
 			actions = append(actions, action{user, "Reactions.React", req, &pb.ReactResponse{}})
 		}
