@@ -1,6 +1,8 @@
 package conversation
 
 import (
+	"slices"
+
 	"kith/actors/entity"
 	"kith/actors/pb"
 )
@@ -27,10 +29,28 @@ func RecordActivity(tx *entity.Tx, seq uint64, kind pb.GroupActivity_Kind, by st
 		m, _ := Member(tx, user)
 		row.Members = append(row.Members, m.GetNumber())
 	}
+	for _, bot := range CurrentBots(tx) {
+		if givesAccess(kind, bot.UserId, by, users) && BotReadsMessages(tx, bot) {
+			row.ReadingBots = append(row.ReadingBots, bot.Number)
+		}
+	}
 	if kind == pb.GroupActivity_RENAMED {
 		row.Name = info.Name
 	}
 	Activity.Put(tx, pb.GroupActivityRowKey{Seq: seq}, row)
+}
+
+// givesAccess reports whether a change adds or promotes a member.
+func givesAccess(kind pb.GroupActivity_Kind, member, by string, users []string) bool {
+	switch kind {
+	case pb.GroupActivity_CHAT_CREATED:
+		return true
+	case pb.GroupActivity_JOINED:
+		return member == by
+	case pb.GroupActivity_MEMBERS_ADDED, pb.GroupActivity_BOT_PROMOTED:
+		return slices.Contains(users, member)
+	}
+	return false
 }
 
 // recordJoin records the activity for the event that announced new members.

@@ -15,7 +15,7 @@ const maxBots = 20
 // BotReadsMessages reports whether m is a bot that sees all new messages from users. A bot in a channel must
 // be an admin, because the other subscribers are hidden.
 func BotReadsMessages(v entity.Viewer, m *pb.Member) bool {
-	if !entity.IsBot(m.UserId) || !isCurrent(m) {
+	if !entity.IsBot(m.GetUserId()) || !isCurrent(m) {
 		return false
 	}
 	return Of(v).Type == pb.Conversation_DIRECT || m.Role >= pb.Role_ADMIN || m.ReadsMessages && !HidesMembers(v)

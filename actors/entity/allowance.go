@@ -41,7 +41,7 @@ func (tx *Tx) ChargeUpload(bytes int64) error {
 	return nil
 }
 
-// hasWrites reports whether the Step has changed anything so far.
-func (tx *Tx) hasWrites() bool {
+// HasWrites reports whether the Step has changed anything so far.
+func (tx *Tx) HasWrites() bool {
 	return len(tx.order)+len(tx.rangeDeletes)+len(tx.logged)+len(tx.tells) > 0
 }

@@ -26,6 +26,8 @@ type Method struct {
 	ReservedBytes int           // bytes of memory that a call may need besides its request
 	Yields        bool          // rejected (or delayed, for a timer) while the entity has many pending tells
 	Deferrable    bool          // may wait briefly for another command's commit
+	Setting       bool          // changes a setting of the caller's account
+	Audit         string        // the audit log's action for a call as the tenant, or ""
 	Searches      bool          // rate-limited separately from other queries
 	Always        bool          // available over HTTP to users with unmet requirements
 	Limited       pb.Op_Limited // restriction for callers with a LIMITED sanction
@@ -101,8 +103,8 @@ func describe(rpc protoreflect.MethodDescriptor) (*Method, *pb.Op) {
 		Name: methodName(rpc), On: op.GetOn(), Internal: op.GetInternal(), Frees: op.GetFrees(), readOnly: readOnly,
 		Pace: time.Duration(op.GetPaceMs()) * time.Millisecond, Urgent: op.GetUrgent(), Always: op.GetAlways(), Since: op.GetSince(),
 		ReservedBytes: int(op.GetReservesKib()) << 10, Yields: op.GetYields(), Searches: op.GetSearches(), ExtraRoundTrips: op.GetExtraRoundTrips(),
-		Deferrable: op.GetDeferrable(),
-		Gateway:    op.GetGateway(), Open: op.GetOpen(), AsUser: cmp.Or(op.GetAsUser(), usual), AsTenant: op.GetAsTenant(),
+		Deferrable: op.GetDeferrable(), Setting: op.GetSetting(), Audit: op.GetAudit(),
+		Gateway: op.GetGateway(), Open: op.GetOpen(), AsUser: cmp.Or(op.GetAsUser(), usual), AsTenant: op.GetAsTenant(),
 		usernameField: rpc.Input().Fields().ByName(protoreflect.Name(op.GetUsernameField())),
 		Limited:       op.GetLimited(),
 		creates:       op.GetCreates(), page: op.GetPage(), perUser: op.GetPerUser(), state: stateOf(rpc.Input()), numeric: numeric(rpc.Output()),

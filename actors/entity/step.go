@@ -136,7 +136,7 @@ func (m *Memory) step(r *Registry, c *Call, env Env, first func(*Tx)) Outcome {
 	tx := m.begin(r, c, env)
 	tx.allowance = env.Allowance
 	tx.recordClockCorrection()
-	correctsClock := tx.hasWrites()
+	correctsClock := tx.HasWrites()
 	if first != nil {
 		first(tx)
 	}
@@ -144,7 +144,7 @@ func (m *Memory) step(r *Registry, c *Call, env Env, first func(*Tx)) Outcome {
 	if err != nil {
 		return Outcome{Err: err}
 	}
-	if err := env.Allowance.WriteErr; err != nil && tx.hasWrites() {
+	if err := env.Allowance.WriteErr; err != nil && tx.HasWrites() {
 		return Outcome{Err: err}
 	}
 	if err := env.Allowance.MessageErr; err != nil && tx.usage.Messages > 0 {
@@ -156,7 +156,7 @@ func (m *Memory) step(r *Registry, c *Call, env Env, first func(*Tx)) Outcome {
 	if tx.dropped > 0 && tx.dropped == tx.head.Seq {
 		panic("entity: a command dropped the last event of its log")
 	}
-	if len(tx.quotas) > 0 && tx.hasWrites() && !correctsClock {
+	if len(tx.quotas) > 0 && tx.HasWrites() && !correctsClock {
 		panic("entity: a command that spends a quota must not write")
 	}
 	if tx.emptied {

@@ -53,6 +53,8 @@
 //     server then rejects the method and delays its timers.
 //   - If other users see a command's effect, set limited: PRIVATE_ONLY or DENY, so that users who
 //     are limited for spam cannot reach strangers with it.
+//   - If a command changes a setting of the account, set setting: true, so that the user's security
+//     log records it. If a server key can enforce rules with it, name its action in audit.
 //   - Document every public method and event: /docs shows the comments. It extracts events, errors
 //     and limits from your Go code and script, so run `make generate` when those change.
 //

@@ -470,6 +470,78 @@ func (*SetIdleDaysResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{9}
 }
 
+type RecordUseRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RecordUseRequest) Reset() {
+	*x = RecordUseRequest{}
+	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RecordUseRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RecordUseRequest) ProtoMessage() {}
+
+func (x *RecordUseRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RecordUseRequest.ProtoReflect.Descriptor instead.
+func (*RecordUseRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{10}
+}
+
+type RecordUseResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RecordUseResponse) Reset() {
+	*x = RecordUseResponse{}
+	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RecordUseResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RecordUseResponse) ProtoMessage() {}
+
+func (x *RecordUseResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RecordUseResponse.ProtoReflect.Descriptor instead.
+func (*RecordUseResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{11}
+}
+
 type ExpireIdleRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -478,7 +550,7 @@ type ExpireIdleRequest struct {
 
 func (x *ExpireIdleRequest) Reset() {
 	*x = ExpireIdleRequest{}
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[10]
+	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -490,7 +562,7 @@ func (x *ExpireIdleRequest) String() string {
 func (*ExpireIdleRequest) ProtoMessage() {}
 
 func (x *ExpireIdleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[10]
+	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -503,7 +575,7 @@ func (x *ExpireIdleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpireIdleRequest.ProtoReflect.Descriptor instead.
 func (*ExpireIdleRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{12}
 }
 
 type ExpireIdleResponse struct {
@@ -514,7 +586,7 @@ type ExpireIdleResponse struct {
 
 func (x *ExpireIdleResponse) Reset() {
 	*x = ExpireIdleResponse{}
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[11]
+	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -526,7 +598,7 @@ func (x *ExpireIdleResponse) String() string {
 func (*ExpireIdleResponse) ProtoMessage() {}
 
 func (x *ExpireIdleResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[11]
+	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -539,7 +611,7 @@ func (x *ExpireIdleResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpireIdleResponse.ProtoReflect.Descriptor instead.
 func (*ExpireIdleResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{13}
 }
 
 type EraseAccountRequest struct {
@@ -557,7 +629,7 @@ type EraseAccountRequest struct {
 
 func (x *EraseAccountRequest) Reset() {
 	*x = EraseAccountRequest{}
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[12]
+	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -569,7 +641,7 @@ func (x *EraseAccountRequest) String() string {
 func (*EraseAccountRequest) ProtoMessage() {}
 
 func (x *EraseAccountRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[12]
+	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -582,7 +654,7 @@ func (x *EraseAccountRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseAccountRequest.ProtoReflect.Descriptor instead.
 func (*EraseAccountRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *EraseAccountRequest) GetBefore() int64 {
@@ -615,7 +687,7 @@ type EraseAccountResponse struct {
 
 func (x *EraseAccountResponse) Reset() {
 	*x = EraseAccountResponse{}
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[13]
+	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -627,7 +699,7 @@ func (x *EraseAccountResponse) String() string {
 func (*EraseAccountResponse) ProtoMessage() {}
 
 func (x *EraseAccountResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[13]
+	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -640,7 +712,7 @@ func (x *EraseAccountResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseAccountResponse.ProtoReflect.Descriptor instead.
 func (*EraseAccountResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *EraseAccountResponse) GetBegun() bool {
@@ -661,7 +733,7 @@ type EraseAccountPageRequest struct {
 
 func (x *EraseAccountPageRequest) Reset() {
 	*x = EraseAccountPageRequest{}
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[14]
+	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -673,7 +745,7 @@ func (x *EraseAccountPageRequest) String() string {
 func (*EraseAccountPageRequest) ProtoMessage() {}
 
 func (x *EraseAccountPageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[14]
+	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -686,7 +758,7 @@ func (x *EraseAccountPageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseAccountPageRequest.ProtoReflect.Descriptor instead.
 func (*EraseAccountPageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *EraseAccountPageRequest) GetUserId() string {
@@ -718,7 +790,7 @@ type EraseAccountPageResponse struct {
 
 func (x *EraseAccountPageResponse) Reset() {
 	*x = EraseAccountPageResponse{}
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[15]
+	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -730,7 +802,7 @@ func (x *EraseAccountPageResponse) String() string {
 func (*EraseAccountPageResponse) ProtoMessage() {}
 
 func (x *EraseAccountPageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[15]
+	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -743,7 +815,7 @@ func (x *EraseAccountPageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseAccountPageResponse.ProtoReflect.Descriptor instead.
 func (*EraseAccountPageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{17}
 }
 
 type ErasureStatusRequest struct {
@@ -754,7 +826,7 @@ type ErasureStatusRequest struct {
 
 func (x *ErasureStatusRequest) Reset() {
 	*x = ErasureStatusRequest{}
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[16]
+	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -766,7 +838,7 @@ func (x *ErasureStatusRequest) String() string {
 func (*ErasureStatusRequest) ProtoMessage() {}
 
 func (x *ErasureStatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[16]
+	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -779,7 +851,7 @@ func (x *ErasureStatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErasureStatusRequest.ProtoReflect.Descriptor instead.
 func (*ErasureStatusRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{18}
 }
 
 type ErasureStatusResponse struct {
@@ -793,7 +865,7 @@ type ErasureStatusResponse struct {
 
 func (x *ErasureStatusResponse) Reset() {
 	*x = ErasureStatusResponse{}
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[17]
+	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -805,7 +877,7 @@ func (x *ErasureStatusResponse) String() string {
 func (*ErasureStatusResponse) ProtoMessage() {}
 
 func (x *ErasureStatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[17]
+	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -818,7 +890,7 @@ func (x *ErasureStatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErasureStatusResponse.ProtoReflect.Descriptor instead.
 func (*ErasureStatusResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ErasureStatusResponse) GetErasedAt() int64 {
@@ -850,7 +922,7 @@ type ReleaseUserIdRequest struct {
 
 func (x *ReleaseUserIdRequest) Reset() {
 	*x = ReleaseUserIdRequest{}
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[18]
+	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -862,7 +934,7 @@ func (x *ReleaseUserIdRequest) String() string {
 func (*ReleaseUserIdRequest) ProtoMessage() {}
 
 func (x *ReleaseUserIdRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[18]
+	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -875,7 +947,7 @@ func (x *ReleaseUserIdRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseUserIdRequest.ProtoReflect.Descriptor instead.
 func (*ReleaseUserIdRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{20}
 }
 
 type ReleaseUserIdResponse struct {
@@ -886,7 +958,7 @@ type ReleaseUserIdResponse struct {
 
 func (x *ReleaseUserIdResponse) Reset() {
 	*x = ReleaseUserIdResponse{}
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[19]
+	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -898,7 +970,7 @@ func (x *ReleaseUserIdResponse) String() string {
 func (*ReleaseUserIdResponse) ProtoMessage() {}
 
 func (x *ReleaseUserIdResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[19]
+	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -911,7 +983,7 @@ func (x *ReleaseUserIdResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseUserIdResponse.ProtoReflect.Descriptor instead.
 func (*ReleaseUserIdResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{21}
 }
 
 type RecordErasureRequest struct {
@@ -925,7 +997,7 @@ type RecordErasureRequest struct {
 
 func (x *RecordErasureRequest) Reset() {
 	*x = RecordErasureRequest{}
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[20]
+	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -937,7 +1009,7 @@ func (x *RecordErasureRequest) String() string {
 func (*RecordErasureRequest) ProtoMessage() {}
 
 func (x *RecordErasureRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[20]
+	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -950,7 +1022,7 @@ func (x *RecordErasureRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordErasureRequest.ProtoReflect.Descriptor instead.
 func (*RecordErasureRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *RecordErasureRequest) GetUser() uint64 {
@@ -983,7 +1055,7 @@ type RecordErasureResponse struct {
 
 func (x *RecordErasureResponse) Reset() {
 	*x = RecordErasureResponse{}
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[21]
+	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -995,7 +1067,7 @@ func (x *RecordErasureResponse) String() string {
 func (*RecordErasureResponse) ProtoMessage() {}
 
 func (x *RecordErasureResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[21]
+	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1008,7 +1080,7 @@ func (x *RecordErasureResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordErasureResponse.ProtoReflect.Descriptor instead.
 func (*RecordErasureResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *RecordErasureResponse) GetFollowed() bool {
@@ -1030,7 +1102,7 @@ type ForgetPersonRequest struct {
 
 func (x *ForgetPersonRequest) Reset() {
 	*x = ForgetPersonRequest{}
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[22]
+	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1042,7 +1114,7 @@ func (x *ForgetPersonRequest) String() string {
 func (*ForgetPersonRequest) ProtoMessage() {}
 
 func (x *ForgetPersonRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[22]
+	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1055,7 +1127,7 @@ func (x *ForgetPersonRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetPersonRequest.ProtoReflect.Descriptor instead.
 func (*ForgetPersonRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ForgetPersonRequest) GetUser() uint64 {
@@ -1087,7 +1159,7 @@ type ForgetPersonResponse struct {
 
 func (x *ForgetPersonResponse) Reset() {
 	*x = ForgetPersonResponse{}
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[23]
+	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1099,7 +1171,7 @@ func (x *ForgetPersonResponse) String() string {
 func (*ForgetPersonResponse) ProtoMessage() {}
 
 func (x *ForgetPersonResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[23]
+	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1112,7 +1184,7 @@ func (x *ForgetPersonResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetPersonResponse.ProtoReflect.Descriptor instead.
 func (*ForgetPersonResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{25}
 }
 
 type ForgetMessagesRequest struct {
@@ -1127,7 +1199,7 @@ type ForgetMessagesRequest struct {
 
 func (x *ForgetMessagesRequest) Reset() {
 	*x = ForgetMessagesRequest{}
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[24]
+	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1139,7 +1211,7 @@ func (x *ForgetMessagesRequest) String() string {
 func (*ForgetMessagesRequest) ProtoMessage() {}
 
 func (x *ForgetMessagesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[24]
+	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1152,7 +1224,7 @@ func (x *ForgetMessagesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetMessagesRequest.ProtoReflect.Descriptor instead.
 func (*ForgetMessagesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ForgetMessagesRequest) GetMember() uint32 {
@@ -1191,7 +1263,7 @@ type ForgetMessagesResponse struct {
 
 func (x *ForgetMessagesResponse) Reset() {
 	*x = ForgetMessagesResponse{}
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[25]
+	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1203,7 +1275,7 @@ func (x *ForgetMessagesResponse) String() string {
 func (*ForgetMessagesResponse) ProtoMessage() {}
 
 func (x *ForgetMessagesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[25]
+	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1216,7 +1288,7 @@ func (x *ForgetMessagesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetMessagesResponse.ProtoReflect.Descriptor instead.
 func (*ForgetMessagesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{27}
 }
 
 type ForgetOwnerRequest struct {
@@ -1228,7 +1300,7 @@ type ForgetOwnerRequest struct {
 
 func (x *ForgetOwnerRequest) Reset() {
 	*x = ForgetOwnerRequest{}
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[26]
+	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1240,7 +1312,7 @@ func (x *ForgetOwnerRequest) String() string {
 func (*ForgetOwnerRequest) ProtoMessage() {}
 
 func (x *ForgetOwnerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[26]
+	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1253,7 +1325,7 @@ func (x *ForgetOwnerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetOwnerRequest.ProtoReflect.Descriptor instead.
 func (*ForgetOwnerRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ForgetOwnerRequest) GetUser() uint64 {
@@ -1271,7 +1343,7 @@ type ForgetOwnerResponse struct {
 
 func (x *ForgetOwnerResponse) Reset() {
 	*x = ForgetOwnerResponse{}
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[27]
+	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1283,7 +1355,7 @@ func (x *ForgetOwnerResponse) String() string {
 func (*ForgetOwnerResponse) ProtoMessage() {}
 
 func (x *ForgetOwnerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[27]
+	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1296,7 +1368,7 @@ func (x *ForgetOwnerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetOwnerResponse.ProtoReflect.Descriptor instead.
 func (*ForgetOwnerResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{29}
 }
 
 type NotePrivilegeRequest struct {
@@ -1309,7 +1381,7 @@ type NotePrivilegeRequest struct {
 
 func (x *NotePrivilegeRequest) Reset() {
 	*x = NotePrivilegeRequest{}
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[28]
+	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1321,7 +1393,7 @@ func (x *NotePrivilegeRequest) String() string {
 func (*NotePrivilegeRequest) ProtoMessage() {}
 
 func (x *NotePrivilegeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[28]
+	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1334,7 +1406,7 @@ func (x *NotePrivilegeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NotePrivilegeRequest.ProtoReflect.Descriptor instead.
 func (*NotePrivilegeRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *NotePrivilegeRequest) GetBy() uint64 {
@@ -1359,7 +1431,7 @@ type NotePrivilegeResponse struct {
 
 func (x *NotePrivilegeResponse) Reset() {
 	*x = NotePrivilegeResponse{}
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[29]
+	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1371,7 +1443,7 @@ func (x *NotePrivilegeResponse) String() string {
 func (*NotePrivilegeResponse) ProtoMessage() {}
 
 func (x *NotePrivilegeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[29]
+	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1384,7 +1456,7 @@ func (x *NotePrivilegeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NotePrivilegeResponse.ProtoReflect.Descriptor instead.
 func (*NotePrivilegeResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{31}
 }
 
 type ForgetRelationRequest struct {
@@ -1396,7 +1468,7 @@ type ForgetRelationRequest struct {
 
 func (x *ForgetRelationRequest) Reset() {
 	*x = ForgetRelationRequest{}
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[30]
+	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1408,7 +1480,7 @@ func (x *ForgetRelationRequest) String() string {
 func (*ForgetRelationRequest) ProtoMessage() {}
 
 func (x *ForgetRelationRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[30]
+	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1421,7 +1493,7 @@ func (x *ForgetRelationRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetRelationRequest.ProtoReflect.Descriptor instead.
 func (*ForgetRelationRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ForgetRelationRequest) GetUser() uint64 {
@@ -1439,7 +1511,7 @@ type ForgetRelationResponse struct {
 
 func (x *ForgetRelationResponse) Reset() {
 	*x = ForgetRelationResponse{}
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[31]
+	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1451,7 +1523,7 @@ func (x *ForgetRelationResponse) String() string {
 func (*ForgetRelationResponse) ProtoMessage() {}
 
 func (x *ForgetRelationResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[31]
+	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1464,7 +1536,7 @@ func (x *ForgetRelationResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetRelationResponse.ProtoReflect.Descriptor instead.
 func (*ForgetRelationResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{33}
 }
 
 // AccountErased is sent when an account is deleted by its owner, by the operator or for inactivity. It is
@@ -1477,7 +1549,7 @@ type AccountErased struct {
 
 func (x *AccountErased) Reset() {
 	*x = AccountErased{}
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[32]
+	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1489,7 +1561,7 @@ func (x *AccountErased) String() string {
 func (*AccountErased) ProtoMessage() {}
 
 func (x *AccountErased) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[32]
+	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1502,10 +1574,11 @@ func (x *AccountErased) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AccountErased.ProtoReflect.Descriptor instead.
 func (*AccountErased) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{34}
 }
 
-// AccountIdle warns a user that their inactive account will be deleted in 14 days unless they connect.
+// AccountIdle warns a user that their inactive account will be deleted unless they use it. It is sent 30, 7 and 1
+// days before the deletion. If the inactivity limit is under 60 days, the first warning comes halfway through it.
 type AccountIdle struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	ErasedAt      int64                  `protobuf:"varint,1,opt,name=erased_at,json=erasedAt,proto3" json:"erased_at,omitempty"` // When the account will be deleted, in Unix milliseconds.
@@ -1515,7 +1588,7 @@ type AccountIdle struct {
 
 func (x *AccountIdle) Reset() {
 	*x = AccountIdle{}
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[33]
+	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1527,7 +1600,7 @@ func (x *AccountIdle) String() string {
 func (*AccountIdle) ProtoMessage() {}
 
 func (x *AccountIdle) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[33]
+	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1540,7 +1613,7 @@ func (x *AccountIdle) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AccountIdle.ProtoReflect.Descriptor instead.
 func (*AccountIdle) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *AccountIdle) GetErasedAt() int64 {
@@ -1562,7 +1635,7 @@ type DataLocation struct {
 
 func (x *DataLocation) Reset() {
 	*x = DataLocation{}
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[34]
+	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1574,7 +1647,7 @@ func (x *DataLocation) String() string {
 func (*DataLocation) ProtoMessage() {}
 
 func (x *DataLocation) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[34]
+	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1587,7 +1660,7 @@ func (x *DataLocation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataLocation.ProtoReflect.Descriptor instead.
 func (*DataLocation) Descriptor() ([]byte, []int) {
-	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *DataLocation) GetGrantsPrivilege() bool {
@@ -1633,7 +1706,9 @@ const file_actors_feature_accounts_accounts_proto_rawDesc = "" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x12\n" +
 	"\x04days\x18\x02 \x01(\rR\x04days\"\x15\n" +
-	"\x13SetIdleDaysResponse\"\x13\n" +
+	"\x13SetIdleDaysResponse\"\x12\n" +
+	"\x10RecordUseRequest\"\x13\n" +
+	"\x11RecordUseResponse\"\x13\n" +
 	"\x11ExpireIdleRequest\"\x14\n" +
 	"\x12ExpireIdleResponse\"^\n" +
 	"\x13EraseAccountRequest\x12\x16\n" +
@@ -1688,7 +1763,7 @@ const file_actors_feature_accounts_accounts_proto_rawDesc = "" +
 	"\terased_at\x18\x01 \x01(\x03R\berasedAt:\r\x92\xb5\x18\t\b\xa1\x03\x10\x02\x18\x01 \x01\"\xa2\x01\n" +
 	"\fDataLocation\x12)\n" +
 	"\x10grants_privilege\x18\x01 \x01(\bR\x0fgrantsPrivilege\x12#\n" +
-	"\rhas_privilege\x18\x02 \x01(\bR\fhasPrivilege:B\x9a\xb5\x18>\b\x80\x02\x1a0to locate your data in other parts of the server0\x01@\x01J\x01\tX\x012\xa7\x0e\n" +
+	"\rhas_privilege\x18\x02 \x01(\bR\fhasPrivilege:B\x9a\xb5\x18>\b\x80\x02\x1a0to locate your data in other parts of the server0\x01@\x01J\x01\tX\x012\xff\x0e\n" +
 	"\bAccounts\x12G\n" +
 	"\x06Export\x12\x16.kith.v1.ExportRequest\x1a\x17.kith.v1.ExportResponse\"\f\x8a\xb5\x18\b\b\x01@\x01P\x01x\x03\x12Q\n" +
 	"\tGetExport\x12\x19.kith.v1.GetExportRequest\x1a\x1a.kith.v1.GetExportResponse\"\r\x8a\xb5\x18\x06\b\x01@\x01P\x01\x90\x02\x01\x12W\n" +
@@ -1698,8 +1773,9 @@ const file_actors_feature_accounts_accounts_proto_rawDesc = "" +
 	"\x06Delete\x12\x1d.kith.v1.DeleteAccountRequest\x1a\x1e.kith.v1.DeleteAccountResponse\"\x10\x8a\xb5\x18\f\b\x010\x01@\x01H\x01P\x01x\x03\x12`\n" +
 	"\x0eDeletionPolicy\x12\x1e.kith.v1.DeletionPolicyRequest\x1a\x1f.kith.v1.DeletionPolicyResponse\"\r\x8a\xb5\x18\x06\b\x01@\x01P\x01\x90\x02\x01\x12o\n" +
 	"\fCancelDelete\x12%.kith.v1.CancelAccountDeletionRequest\x1a&.kith.v1.CancelAccountDeletionResponse\"\x10\x8a\xb5\x18\f\b\x010\x01@\x01H\x01P\x01x\x03\x12M\n" +
-	"\x03Get\x12\x1a.kith.v1.GetAccountRequest\x1a\x1b.kith.v1.GetAccountResponse\"\r\x8a\xb5\x18\x06\b\x01@\x01P\x01\x90\x02\x01\x12V\n" +
-	"\vSetIdleDays\x12\x1b.kith.v1.SetIdleDaysRequest\x1a\x1c.kith.v1.SetIdleDaysResponse\"\f\x8a\xb5\x18\b\b\x01@\x01P\x01x\x03\x12S\n" +
+	"\x03Get\x12\x1a.kith.v1.GetAccountRequest\x1a\x1b.kith.v1.GetAccountResponse\"\r\x8a\xb5\x18\x06\b\x01@\x01P\x01\x90\x02\x01\x12Y\n" +
+	"\vSetIdleDays\x12\x1b.kith.v1.SetIdleDaysRequest\x1a\x1c.kith.v1.SetIdleDaysResponse\"\x0f\x8a\xb5\x18\v\b\x01@\x01P\x01x\x03\xc8\x01\x01\x12S\n" +
+	"\tRecordUse\x12\x19.kith.v1.RecordUseRequest\x1a\x1a.kith.v1.RecordUseResponse\"\x0f\x8a\xb5\x18\v\b\x01(\x010\x01@\x01\xc0\x01\x01\x12S\n" +
 	"\n" +
 	"ExpireIdle\x12\x1a.kith.v1.ExpireIdleRequest\x1a\x1b.kith.v1.ExpireIdleResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12R\n" +
 	"\x05Erase\x12\x1c.kith.v1.EraseAccountRequest\x1a\x1d.kith.v1.EraseAccountResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12^\n" +
@@ -1725,7 +1801,7 @@ func file_actors_feature_accounts_accounts_proto_rawDescGZIP() []byte {
 	return file_actors_feature_accounts_accounts_proto_rawDescData
 }
 
-var file_actors_feature_accounts_accounts_proto_msgTypes = make([]protoimpl.MessageInfo, 35)
+var file_actors_feature_accounts_accounts_proto_msgTypes = make([]protoimpl.MessageInfo, 37)
 var file_actors_feature_accounts_accounts_proto_goTypes = []any{
 	(*DeleteAccountRequest)(nil),          // 0: kith.v1.DeleteAccountRequest
 	(*DeleteAccountResponse)(nil),         // 1: kith.v1.DeleteAccountResponse
@@ -1737,83 +1813,87 @@ var file_actors_feature_accounts_accounts_proto_goTypes = []any{
 	(*GetAccountResponse)(nil),            // 7: kith.v1.GetAccountResponse
 	(*SetIdleDaysRequest)(nil),            // 8: kith.v1.SetIdleDaysRequest
 	(*SetIdleDaysResponse)(nil),           // 9: kith.v1.SetIdleDaysResponse
-	(*ExpireIdleRequest)(nil),             // 10: kith.v1.ExpireIdleRequest
-	(*ExpireIdleResponse)(nil),            // 11: kith.v1.ExpireIdleResponse
-	(*EraseAccountRequest)(nil),           // 12: kith.v1.EraseAccountRequest
-	(*EraseAccountResponse)(nil),          // 13: kith.v1.EraseAccountResponse
-	(*EraseAccountPageRequest)(nil),       // 14: kith.v1.EraseAccountPageRequest
-	(*EraseAccountPageResponse)(nil),      // 15: kith.v1.EraseAccountPageResponse
-	(*ErasureStatusRequest)(nil),          // 16: kith.v1.ErasureStatusRequest
-	(*ErasureStatusResponse)(nil),         // 17: kith.v1.ErasureStatusResponse
-	(*ReleaseUserIdRequest)(nil),          // 18: kith.v1.ReleaseUserIdRequest
-	(*ReleaseUserIdResponse)(nil),         // 19: kith.v1.ReleaseUserIdResponse
-	(*RecordErasureRequest)(nil),          // 20: kith.v1.RecordErasureRequest
-	(*RecordErasureResponse)(nil),         // 21: kith.v1.RecordErasureResponse
-	(*ForgetPersonRequest)(nil),           // 22: kith.v1.ForgetPersonRequest
-	(*ForgetPersonResponse)(nil),          // 23: kith.v1.ForgetPersonResponse
-	(*ForgetMessagesRequest)(nil),         // 24: kith.v1.ForgetMessagesRequest
-	(*ForgetMessagesResponse)(nil),        // 25: kith.v1.ForgetMessagesResponse
-	(*ForgetOwnerRequest)(nil),            // 26: kith.v1.ForgetOwnerRequest
-	(*ForgetOwnerResponse)(nil),           // 27: kith.v1.ForgetOwnerResponse
-	(*NotePrivilegeRequest)(nil),          // 28: kith.v1.NotePrivilegeRequest
-	(*NotePrivilegeResponse)(nil),         // 29: kith.v1.NotePrivilegeResponse
-	(*ForgetRelationRequest)(nil),         // 30: kith.v1.ForgetRelationRequest
-	(*ForgetRelationResponse)(nil),        // 31: kith.v1.ForgetRelationResponse
-	(*AccountErased)(nil),                 // 32: kith.v1.AccountErased
-	(*AccountIdle)(nil),                   // 33: kith.v1.AccountIdle
-	(*DataLocation)(nil),                  // 34: kith.v1.DataLocation
-	(*ExportRequest)(nil),                 // 35: kith.v1.ExportRequest
-	(*GetExportRequest)(nil),              // 36: kith.v1.GetExportRequest
-	(*StopExportRequest)(nil),             // 37: kith.v1.StopExportRequest
-	(*DownloadExportRequest)(nil),         // 38: kith.v1.DownloadExportRequest
-	(*ExportResponse)(nil),                // 39: kith.v1.ExportResponse
-	(*GetExportResponse)(nil),             // 40: kith.v1.GetExportResponse
-	(*StopExportResponse)(nil),            // 41: kith.v1.StopExportResponse
-	(*DownloadExportResponse)(nil),        // 42: kith.v1.DownloadExportResponse
+	(*RecordUseRequest)(nil),              // 10: kith.v1.RecordUseRequest
+	(*RecordUseResponse)(nil),             // 11: kith.v1.RecordUseResponse
+	(*ExpireIdleRequest)(nil),             // 12: kith.v1.ExpireIdleRequest
+	(*ExpireIdleResponse)(nil),            // 13: kith.v1.ExpireIdleResponse
+	(*EraseAccountRequest)(nil),           // 14: kith.v1.EraseAccountRequest
+	(*EraseAccountResponse)(nil),          // 15: kith.v1.EraseAccountResponse
+	(*EraseAccountPageRequest)(nil),       // 16: kith.v1.EraseAccountPageRequest
+	(*EraseAccountPageResponse)(nil),      // 17: kith.v1.EraseAccountPageResponse
+	(*ErasureStatusRequest)(nil),          // 18: kith.v1.ErasureStatusRequest
+	(*ErasureStatusResponse)(nil),         // 19: kith.v1.ErasureStatusResponse
+	(*ReleaseUserIdRequest)(nil),          // 20: kith.v1.ReleaseUserIdRequest
+	(*ReleaseUserIdResponse)(nil),         // 21: kith.v1.ReleaseUserIdResponse
+	(*RecordErasureRequest)(nil),          // 22: kith.v1.RecordErasureRequest
+	(*RecordErasureResponse)(nil),         // 23: kith.v1.RecordErasureResponse
+	(*ForgetPersonRequest)(nil),           // 24: kith.v1.ForgetPersonRequest
+	(*ForgetPersonResponse)(nil),          // 25: kith.v1.ForgetPersonResponse
+	(*ForgetMessagesRequest)(nil),         // 26: kith.v1.ForgetMessagesRequest
+	(*ForgetMessagesResponse)(nil),        // 27: kith.v1.ForgetMessagesResponse
+	(*ForgetOwnerRequest)(nil),            // 28: kith.v1.ForgetOwnerRequest
+	(*ForgetOwnerResponse)(nil),           // 29: kith.v1.ForgetOwnerResponse
+	(*NotePrivilegeRequest)(nil),          // 30: kith.v1.NotePrivilegeRequest
+	(*NotePrivilegeResponse)(nil),         // 31: kith.v1.NotePrivilegeResponse
+	(*ForgetRelationRequest)(nil),         // 32: kith.v1.ForgetRelationRequest
+	(*ForgetRelationResponse)(nil),        // 33: kith.v1.ForgetRelationResponse
+	(*AccountErased)(nil),                 // 34: kith.v1.AccountErased
+	(*AccountIdle)(nil),                   // 35: kith.v1.AccountIdle
+	(*DataLocation)(nil),                  // 36: kith.v1.DataLocation
+	(*ExportRequest)(nil),                 // 37: kith.v1.ExportRequest
+	(*GetExportRequest)(nil),              // 38: kith.v1.GetExportRequest
+	(*StopExportRequest)(nil),             // 39: kith.v1.StopExportRequest
+	(*DownloadExportRequest)(nil),         // 40: kith.v1.DownloadExportRequest
+	(*ExportResponse)(nil),                // 41: kith.v1.ExportResponse
+	(*GetExportResponse)(nil),             // 42: kith.v1.GetExportResponse
+	(*StopExportResponse)(nil),            // 43: kith.v1.StopExportResponse
+	(*DownloadExportResponse)(nil),        // 44: kith.v1.DownloadExportResponse
 }
 var file_actors_feature_accounts_accounts_proto_depIdxs = []int32{
-	35, // 0: kith.v1.Accounts.Export:input_type -> kith.v1.ExportRequest
-	36, // 1: kith.v1.Accounts.GetExport:input_type -> kith.v1.GetExportRequest
-	37, // 2: kith.v1.Accounts.StopExport:input_type -> kith.v1.StopExportRequest
-	38, // 3: kith.v1.Accounts.DownloadExport:input_type -> kith.v1.DownloadExportRequest
+	37, // 0: kith.v1.Accounts.Export:input_type -> kith.v1.ExportRequest
+	38, // 1: kith.v1.Accounts.GetExport:input_type -> kith.v1.GetExportRequest
+	39, // 2: kith.v1.Accounts.StopExport:input_type -> kith.v1.StopExportRequest
+	40, // 3: kith.v1.Accounts.DownloadExport:input_type -> kith.v1.DownloadExportRequest
 	0,  // 4: kith.v1.Accounts.Delete:input_type -> kith.v1.DeleteAccountRequest
 	2,  // 5: kith.v1.Accounts.DeletionPolicy:input_type -> kith.v1.DeletionPolicyRequest
 	4,  // 6: kith.v1.Accounts.CancelDelete:input_type -> kith.v1.CancelAccountDeletionRequest
 	6,  // 7: kith.v1.Accounts.Get:input_type -> kith.v1.GetAccountRequest
 	8,  // 8: kith.v1.Accounts.SetIdleDays:input_type -> kith.v1.SetIdleDaysRequest
-	10, // 9: kith.v1.Accounts.ExpireIdle:input_type -> kith.v1.ExpireIdleRequest
-	12, // 10: kith.v1.Accounts.Erase:input_type -> kith.v1.EraseAccountRequest
-	14, // 11: kith.v1.Accounts.ErasePage:input_type -> kith.v1.EraseAccountPageRequest
-	16, // 12: kith.v1.Accounts.ErasureStatus:input_type -> kith.v1.ErasureStatusRequest
-	18, // 13: kith.v1.Accounts.ReleaseUserId:input_type -> kith.v1.ReleaseUserIdRequest
-	20, // 14: kith.v1.Accounts.RecordErasure:input_type -> kith.v1.RecordErasureRequest
-	22, // 15: kith.v1.Accounts.Forget:input_type -> kith.v1.ForgetPersonRequest
-	24, // 16: kith.v1.Accounts.ForgetMessages:input_type -> kith.v1.ForgetMessagesRequest
-	26, // 17: kith.v1.Accounts.ForgetOwner:input_type -> kith.v1.ForgetOwnerRequest
-	28, // 18: kith.v1.Accounts.NotePrivilege:input_type -> kith.v1.NotePrivilegeRequest
-	30, // 19: kith.v1.Accounts.ForgetRelation:input_type -> kith.v1.ForgetRelationRequest
-	39, // 20: kith.v1.Accounts.Export:output_type -> kith.v1.ExportResponse
-	40, // 21: kith.v1.Accounts.GetExport:output_type -> kith.v1.GetExportResponse
-	41, // 22: kith.v1.Accounts.StopExport:output_type -> kith.v1.StopExportResponse
-	42, // 23: kith.v1.Accounts.DownloadExport:output_type -> kith.v1.DownloadExportResponse
-	1,  // 24: kith.v1.Accounts.Delete:output_type -> kith.v1.DeleteAccountResponse
-	3,  // 25: kith.v1.Accounts.DeletionPolicy:output_type -> kith.v1.DeletionPolicyResponse
-	5,  // 26: kith.v1.Accounts.CancelDelete:output_type -> kith.v1.CancelAccountDeletionResponse
-	7,  // 27: kith.v1.Accounts.Get:output_type -> kith.v1.GetAccountResponse
-	9,  // 28: kith.v1.Accounts.SetIdleDays:output_type -> kith.v1.SetIdleDaysResponse
-	11, // 29: kith.v1.Accounts.ExpireIdle:output_type -> kith.v1.ExpireIdleResponse
-	13, // 30: kith.v1.Accounts.Erase:output_type -> kith.v1.EraseAccountResponse
-	15, // 31: kith.v1.Accounts.ErasePage:output_type -> kith.v1.EraseAccountPageResponse
-	17, // 32: kith.v1.Accounts.ErasureStatus:output_type -> kith.v1.ErasureStatusResponse
-	19, // 33: kith.v1.Accounts.ReleaseUserId:output_type -> kith.v1.ReleaseUserIdResponse
-	21, // 34: kith.v1.Accounts.RecordErasure:output_type -> kith.v1.RecordErasureResponse
-	23, // 35: kith.v1.Accounts.Forget:output_type -> kith.v1.ForgetPersonResponse
-	25, // 36: kith.v1.Accounts.ForgetMessages:output_type -> kith.v1.ForgetMessagesResponse
-	27, // 37: kith.v1.Accounts.ForgetOwner:output_type -> kith.v1.ForgetOwnerResponse
-	29, // 38: kith.v1.Accounts.NotePrivilege:output_type -> kith.v1.NotePrivilegeResponse
-	31, // 39: kith.v1.Accounts.ForgetRelation:output_type -> kith.v1.ForgetRelationResponse
-	20, // [20:40] is the sub-list for method output_type
-	0,  // [0:20] is the sub-list for method input_type
+	10, // 9: kith.v1.Accounts.RecordUse:input_type -> kith.v1.RecordUseRequest
+	12, // 10: kith.v1.Accounts.ExpireIdle:input_type -> kith.v1.ExpireIdleRequest
+	14, // 11: kith.v1.Accounts.Erase:input_type -> kith.v1.EraseAccountRequest
+	16, // 12: kith.v1.Accounts.ErasePage:input_type -> kith.v1.EraseAccountPageRequest
+	18, // 13: kith.v1.Accounts.ErasureStatus:input_type -> kith.v1.ErasureStatusRequest
+	20, // 14: kith.v1.Accounts.ReleaseUserId:input_type -> kith.v1.ReleaseUserIdRequest
+	22, // 15: kith.v1.Accounts.RecordErasure:input_type -> kith.v1.RecordErasureRequest
+	24, // 16: kith.v1.Accounts.Forget:input_type -> kith.v1.ForgetPersonRequest
+	26, // 17: kith.v1.Accounts.ForgetMessages:input_type -> kith.v1.ForgetMessagesRequest
+	28, // 18: kith.v1.Accounts.ForgetOwner:input_type -> kith.v1.ForgetOwnerRequest
+	30, // 19: kith.v1.Accounts.NotePrivilege:input_type -> kith.v1.NotePrivilegeRequest
+	32, // 20: kith.v1.Accounts.ForgetRelation:input_type -> kith.v1.ForgetRelationRequest
+	41, // 21: kith.v1.Accounts.Export:output_type -> kith.v1.ExportResponse
+	42, // 22: kith.v1.Accounts.GetExport:output_type -> kith.v1.GetExportResponse
+	43, // 23: kith.v1.Accounts.StopExport:output_type -> kith.v1.StopExportResponse
+	44, // 24: kith.v1.Accounts.DownloadExport:output_type -> kith.v1.DownloadExportResponse
+	1,  // 25: kith.v1.Accounts.Delete:output_type -> kith.v1.DeleteAccountResponse
+	3,  // 26: kith.v1.Accounts.DeletionPolicy:output_type -> kith.v1.DeletionPolicyResponse
+	5,  // 27: kith.v1.Accounts.CancelDelete:output_type -> kith.v1.CancelAccountDeletionResponse
+	7,  // 28: kith.v1.Accounts.Get:output_type -> kith.v1.GetAccountResponse
+	9,  // 29: kith.v1.Accounts.SetIdleDays:output_type -> kith.v1.SetIdleDaysResponse
+	11, // 30: kith.v1.Accounts.RecordUse:output_type -> kith.v1.RecordUseResponse
+	13, // 31: kith.v1.Accounts.ExpireIdle:output_type -> kith.v1.ExpireIdleResponse
+	15, // 32: kith.v1.Accounts.Erase:output_type -> kith.v1.EraseAccountResponse
+	17, // 33: kith.v1.Accounts.ErasePage:output_type -> kith.v1.EraseAccountPageResponse
+	19, // 34: kith.v1.Accounts.ErasureStatus:output_type -> kith.v1.ErasureStatusResponse
+	21, // 35: kith.v1.Accounts.ReleaseUserId:output_type -> kith.v1.ReleaseUserIdResponse
+	23, // 36: kith.v1.Accounts.RecordErasure:output_type -> kith.v1.RecordErasureResponse
+	25, // 37: kith.v1.Accounts.Forget:output_type -> kith.v1.ForgetPersonResponse
+	27, // 38: kith.v1.Accounts.ForgetMessages:output_type -> kith.v1.ForgetMessagesResponse
+	29, // 39: kith.v1.Accounts.ForgetOwner:output_type -> kith.v1.ForgetOwnerResponse
+	31, // 40: kith.v1.Accounts.NotePrivilege:output_type -> kith.v1.NotePrivilegeResponse
+	33, // 41: kith.v1.Accounts.ForgetRelation:output_type -> kith.v1.ForgetRelationResponse
+	21, // [21:42] is the sub-list for method output_type
+	0,  // [0:21] is the sub-list for method input_type
 	0,  // [0:0] is the sub-list for extension type_name
 	0,  // [0:0] is the sub-list for extension extendee
 	0,  // [0:0] is the sub-list for field type_name
@@ -1832,7 +1912,7 @@ func file_actors_feature_accounts_accounts_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_accounts_accounts_proto_rawDesc), len(file_actors_feature_accounts_accounts_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   35,
+			NumMessages:   37,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

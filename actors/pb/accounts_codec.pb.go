@@ -101,6 +101,22 @@ func (m *SetIdleDaysResponse) CloneVT() *SetIdleDaysResponse {
 	return ProtoClone(m).(*SetIdleDaysResponse)
 }
 
+func (m *RecordUseRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *RecordUseRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *RecordUseRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *RecordUseRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *RecordUseRequest) CloneVT() *RecordUseRequest { return ProtoClone(m).(*RecordUseRequest) }
+
+func (m *RecordUseResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *RecordUseResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *RecordUseResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *RecordUseResponse) UnmarshalVT(b []byte) error  { return ProtoMerge(m, b) }
+func (m *RecordUseResponse) CloneVT() *RecordUseResponse { return ProtoClone(m).(*RecordUseResponse) }
+
 func (m *ExpireIdleRequest) SizeVT() int                { return ProtoSize(m) }
 func (m *ExpireIdleRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
 func (m *ExpireIdleRequest) MarshalToSizedBufferVT(b []byte) (int, error) {

@@ -33,6 +33,7 @@ const (
 	GroupActivity_RENAMED          GroupActivity_Kind = 6
 	GroupActivity_PHOTO_CHANGED    GroupActivity_Kind = 7
 	GroupActivity_PHOTO_REMOVED    GroupActivity_Kind = 8
+	GroupActivity_BOT_PROMOTED     GroupActivity_Kind = 9 // `by` made the bot in `user_ids` an admin, so it now reads all messages.
 )
 
 // Enum value maps for GroupActivity_Kind.
@@ -47,6 +48,7 @@ var (
 		6: "RENAMED",
 		7: "PHOTO_CHANGED",
 		8: "PHOTO_REMOVED",
+		9: "BOT_PROMOTED",
 	}
 	GroupActivity_Kind_value = map[string]int32{
 		"KIND_UNSPECIFIED": 0,
@@ -58,6 +60,7 @@ var (
 		"RENAMED":          6,
 		"PHOTO_CHANGED":    7,
 		"PHOTO_REMOVED":    8,
+		"BOT_PROMOTED":     9,
 	}
 )
 
@@ -96,10 +99,12 @@ type GroupActivity struct {
 	Kind  GroupActivity_Kind     `protobuf:"varint,3,opt,name=kind,proto3,enum=kith.v1.GroupActivity_Kind" json:"kind,omitempty"` // What happened.
 	// The ID of the user who made the change. Empty in a channel, for an erased user, and for a non-member
 	// such as the app's backend.
-	By            string   `protobuf:"bytes,4,opt,name=by,proto3" json:"by,omitempty"`
-	UserIds       []string `protobuf:"bytes,5,rep,name=user_ids,json=userIds,proto3" json:"user_ids,omitempty"` // Up to 5 of the added or removed users. An erased user's ID is empty.
-	Others        uint32   `protobuf:"varint,6,opt,name=others,proto3" json:"others,omitempty"`                 // The number of added users that `user_ids` omits.
-	Name          string   `protobuf:"bytes,7,opt,name=name,proto3" json:"name,omitempty"`                      // For RENAMED, the new name.
+	By      string   `protobuf:"bytes,4,opt,name=by,proto3" json:"by,omitempty"`
+	UserIds []string `protobuf:"bytes,5,rep,name=user_ids,json=userIds,proto3" json:"user_ids,omitempty"` // Up to 5 of the added or removed users. An erased user's ID is empty.
+	Others  uint32   `protobuf:"varint,6,opt,name=others,proto3" json:"others,omitempty"`                 // The number of added users that `user_ids` omits.
+	Name    string   `protobuf:"bytes,7,opt,name=name,proto3" json:"name,omitempty"`                      // For RENAMED, the new name.
+	// The bots that can read all messages as a result of this change. Show this to the members.
+	ReadingBotIds []string `protobuf:"bytes,8,rep,name=reading_bot_ids,json=readingBotIds,proto3" json:"reading_bot_ids,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -183,6 +188,13 @@ func (x *GroupActivity) GetName() string {
 	return ""
 }
 
+func (x *GroupActivity) GetReadingBotIds() []string {
+	if x != nil {
+		return x.ReadingBotIds
+	}
+	return nil
+}
+
 // A GroupActivityRow stores a GroupActivity. The change's event cannot serve this purpose, because it is
 // deleted after the recovery window and contains user IDs.
 type GroupActivityRow struct {
@@ -193,6 +205,7 @@ type GroupActivityRow struct {
 	Members       []uint32               `protobuf:"varint,4,rep,packed,name=members,proto3" json:"members,omitempty"` // Member numbers.
 	Others        uint32                 `protobuf:"varint,5,opt,name=others,proto3" json:"others,omitempty"`
 	Name          string                 `protobuf:"bytes,6,opt,name=name,proto3" json:"name,omitempty"`
+	ReadingBots   []uint32               `protobuf:"varint,7,rep,packed,name=reading_bots,json=readingBots,proto3" json:"reading_bots,omitempty"` // Member numbers.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -269,11 +282,18 @@ func (x *GroupActivityRow) GetName() string {
 	return ""
 }
 
+func (x *GroupActivityRow) GetReadingBots() []uint32 {
+	if x != nil {
+		return x.ReadingBots
+	}
+	return nil
+}
+
 var File_actors_conversation_activity_proto protoreflect.FileDescriptor
 
 const file_actors_conversation_activity_proto_rawDesc = "" +
 	"\n" +
-	"\"actors/conversation/activity.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\xda\x02\n" +
+	"\"actors/conversation/activity.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\x94\x03\n" +
 	"\rGroupActivity\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12/\n" +
@@ -281,7 +301,8 @@ const file_actors_conversation_activity_proto_rawDesc = "" +
 	"\x02by\x18\x04 \x01(\tR\x02by\x12\x19\n" +
 	"\buser_ids\x18\x05 \x03(\tR\auserIds\x12\x16\n" +
 	"\x06others\x18\x06 \x01(\rR\x06others\x12\x12\n" +
-	"\x04name\x18\a \x01(\tR\x04name\"\x9e\x01\n" +
+	"\x04name\x18\a \x01(\tR\x04name\x12&\n" +
+	"\x0freading_bot_ids\x18\b \x03(\tR\rreadingBotIds\"\xb0\x01\n" +
 	"\x04Kind\x12\x14\n" +
 	"\x10KIND_UNSPECIFIED\x10\x00\x12\x10\n" +
 	"\fCHAT_CREATED\x10\x01\x12\n" +
@@ -292,18 +313,21 @@ const file_actors_conversation_activity_proto_rawDesc = "" +
 	"\x0eMEMBER_REMOVED\x10\x05\x12\v\n" +
 	"\aRENAMED\x10\x06\x12\x11\n" +
 	"\rPHOTO_CHANGED\x10\a\x12\x11\n" +
-	"\rPHOTO_REMOVED\x10\b\"\x9b\x02\n" +
+	"\rPHOTO_REMOVED\x10\b\x12\x10\n" +
+	"\fBOT_PROMOTED\x10\t\"\xc4\x02\n" +
 	"\x10GroupActivityRow\x12\x0e\n" +
 	"\x02at\x18\x01 \x01(\x03R\x02at\x12/\n" +
 	"\x04kind\x18\x02 \x01(\x0e2\x1b.kith.v1.GroupActivity.KindR\x04kind\x12\x14\n" +
 	"\x02by\x18\x03 \x01(\rB\x04\xb0\xb5\x18\x01R\x02by\x12\x1e\n" +
 	"\amembers\x18\x04 \x03(\rB\x04\xb0\xb5\x18\x01R\amembers\x12\x1c\n" +
 	"\x06others\x18\x05 \x01(\rB\x04\xb0\xb5\x18\x01R\x06others\x12\x12\n" +
-	"\x04name\x18\x06 \x01(\tR\x04name:^\x9a\xb5\x18Z\b\xa8\x06\x1a+to show who joined, left or changed a group*\x1bconversations/<id>/activity0\x03@\x01J\x01\x01X\x01j\x02byB\xa7\x04\xaa\xb6\x18\xda\x01\n" +
+	"\x04name\x18\x06 \x01(\tR\x04name\x12'\n" +
+	"\freading_bots\x18\a \x03(\rB\x04\xb0\xb5\x18\x01R\vreadingBots:^\x9a\xb5\x18Z\b\xa8\x06\x1a+to show who joined, left or changed a group*\x1bconversations/<id>/activity0\x03@\x01J\x01\x01X\x01j\x02byB\x8e\x05\xaa\xb6\x18\xda\x01\n" +
 	"+to show who joined, left or changed a group\x1ayчтобы показывать, кто вступил в группу, вышел из неё или изменил её\"0用于显示谁加入、退出或更改了群组\xaa\xb6\x181\n" +
 	"\fchat created\x1a\x13чат создан\"\f创建聊天\xaa\xb6\x18D\n" +
 	"\rmembers added\x1a%участники добавлены\"\f添加成员\xaa\xb6\x18A\n" +
-	"\x0emember removed\x1a!участник исключён\"\f移除成员\xaa\xb6\x188\n" +
+	"\x0emember removed\x1a!участник исключён\"\f移除成员\xaa\xb6\x18c\n" +
+	"\fbot promoted\x1a6бот назначен администратором\"\x1b将机器人设为管理员\xaa\xb6\x188\n" +
 	"\rphoto changed\x1a\x19фото изменено\"\f更换头像\xaa\xb6\x186\n" +
 	"\rphoto removed\x1a\x17фото удалено\"\f移除头像Z\x0ekith/actors/pbb\x06proto3"
 

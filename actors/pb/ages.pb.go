@@ -1376,15 +1376,15 @@ const file_actors_feature_ages_ages_proto_rawDesc = "" +
 	"\bUNDER_14\x10\x01\x12\x11\n" +
 	"\rFROM_14_TO_15\x10\x02\x12\x11\n" +
 	"\rFROM_16_TO_17\x10\x03\x12\t\n" +
-	"\x05ADULT\x10\x042\xbe\a\n" +
+	"\x05ADULT\x10\x042\xd1\a\n" +
 	"\x04Ages\x12N\n" +
 	"\aDeclare\x12\x1a.kith.v1.DeclareAgeRequest\x1a\x1b.kith.v1.DeclareAgeResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01@\x01P\x01\x12E\n" +
 	"\x03Get\x12\x16.kith.v1.GetAgeRequest\x1a\x17.kith.v1.GetAgeResponse\"\r\x8a\xb5\x18\x06\b\x01@\x01P\x01\x90\x02\x01\x12K\n" +
 	"\x06Report\x12\x19.kith.v1.ReportAgeRequest\x1a\x1a.kith.v1.ReportAgeResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x010\x01@\x01\x12U\n" +
-	"\x06Review\x12\x19.kith.v1.ReviewAgeRequest\x1a\x1a.kith.v1.ReviewAgeResponse\"\x14\x8a\xb5\x18\r\b\a\x12\acase_id@\x01\x90\x02\x01\x12[\n" +
-	"\aCorrect\x12\x1a.kith.v1.CorrectAgeRequest\x1a\x1b.kith.v1.CorrectAgeResponse\"\x17\x8a\xb5\x18\x13\b\x01\x12\auser_id(\x010\x01@\x01p\x03\x12T\n" +
+	"\x06Review\x12\x19.kith.v1.ReviewAgeRequest\x1a\x1a.kith.v1.ReviewAgeResponse\"\x14\x8a\xb5\x18\r\b\a\x12\acase_id@\x01\x90\x02\x01\x12n\n" +
+	"\aCorrect\x12\x1a.kith.v1.CorrectAgeRequest\x1a\x1b.kith.v1.CorrectAgeResponse\"*\x8a\xb5\x18&\b\x01\x12\auser_id(\x010\x01@\x01p\x03\xd2\x01\x10user.correct_age\x12T\n" +
 	"\aGetBand\x12\x17.kith.v1.AgeBandRequest\x1a\x18.kith.v1.AgeBandResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12\\\n" +
 	"\rEraseUnderage\x12\x1d.kith.v1.EraseUnderageRequest\x1a\x1e.kith.v1.EraseUnderageResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12Z\n" +
 	"\vAdvanceBand\x12\x1e.kith.v1.AdvanceAgeBandRequest\x1a\x1f.kith.v1.AdvanceAgeBandResponse\"\n" +

@@ -144,7 +144,7 @@ func (x AnswerReceipt_Field) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use AnswerReceipt_Field.Descriptor instead.
 func (AnswerReceipt_Field) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{23, 0}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{25, 0}
 }
 
 type ListAssistantsRequest struct {
@@ -1212,6 +1212,86 @@ func (x *AnswerSource) GetPost() uint64 {
 	return 0
 }
 
+type CheckGrantRequest struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *CheckGrantRequest) Reset() {
+	*x = CheckGrantRequest{}
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CheckGrantRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CheckGrantRequest) ProtoMessage() {}
+
+func (x *CheckGrantRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CheckGrantRequest.ProtoReflect.Descriptor instead.
+func (*CheckGrantRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *CheckGrantRequest) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+type CheckGrantResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CheckGrantResponse) Reset() {
+	*x = CheckGrantResponse{}
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CheckGrantResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CheckGrantResponse) ProtoMessage() {}
+
+func (x *CheckGrantResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CheckGrantResponse.ProtoReflect.Descriptor instead.
+func (*CheckGrantResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{18}
+}
+
 type GrantRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	Assistant      string                 `protobuf:"bytes,1,opt,name=assistant,proto3" json:"assistant,omitempty"` // The assistant's user ID.
@@ -1231,7 +1311,7 @@ type GrantRequest struct {
 
 func (x *GrantRequest) Reset() {
 	*x = GrantRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[17]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1243,7 +1323,7 @@ func (x *GrantRequest) String() string {
 func (*GrantRequest) ProtoMessage() {}
 
 func (x *GrantRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[17]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1256,7 +1336,7 @@ func (x *GrantRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GrantRequest.ProtoReflect.Descriptor instead.
 func (*GrantRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *GrantRequest) GetAssistant() string {
@@ -1331,7 +1411,7 @@ type GrantResponse struct {
 
 func (x *GrantResponse) Reset() {
 	*x = GrantResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[18]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1343,7 +1423,7 @@ func (x *GrantResponse) String() string {
 func (*GrantResponse) ProtoMessage() {}
 
 func (x *GrantResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[18]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1356,7 +1436,7 @@ func (x *GrantResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GrantResponse.ProtoReflect.Descriptor instead.
 func (*GrantResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *GrantResponse) GetGrant() *Grant {
@@ -1376,7 +1456,7 @@ type RevokeGrantRequest struct {
 
 func (x *RevokeGrantRequest) Reset() {
 	*x = RevokeGrantRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[19]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1388,7 +1468,7 @@ func (x *RevokeGrantRequest) String() string {
 func (*RevokeGrantRequest) ProtoMessage() {}
 
 func (x *RevokeGrantRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[19]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1401,7 +1481,7 @@ func (x *RevokeGrantRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeGrantRequest.ProtoReflect.Descriptor instead.
 func (*RevokeGrantRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *RevokeGrantRequest) GetRequestId() string {
@@ -1426,7 +1506,7 @@ type RevokeGrantResponse struct {
 
 func (x *RevokeGrantResponse) Reset() {
 	*x = RevokeGrantResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[20]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1438,7 +1518,7 @@ func (x *RevokeGrantResponse) String() string {
 func (*RevokeGrantResponse) ProtoMessage() {}
 
 func (x *RevokeGrantResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[20]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1451,7 +1531,7 @@ func (x *RevokeGrantResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeGrantResponse.ProtoReflect.Descriptor instead.
 func (*RevokeGrantResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{22}
 }
 
 type ListGrantsRequest struct {
@@ -1462,7 +1542,7 @@ type ListGrantsRequest struct {
 
 func (x *ListGrantsRequest) Reset() {
 	*x = ListGrantsRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[21]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1474,7 +1554,7 @@ func (x *ListGrantsRequest) String() string {
 func (*ListGrantsRequest) ProtoMessage() {}
 
 func (x *ListGrantsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[21]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1487,7 +1567,7 @@ func (x *ListGrantsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListGrantsRequest.ProtoReflect.Descriptor instead.
 func (*ListGrantsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{23}
 }
 
 type ListGrantsResponse struct {
@@ -1499,7 +1579,7 @@ type ListGrantsResponse struct {
 
 func (x *ListGrantsResponse) Reset() {
 	*x = ListGrantsResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[22]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1511,7 +1591,7 @@ func (x *ListGrantsResponse) String() string {
 func (*ListGrantsResponse) ProtoMessage() {}
 
 func (x *ListGrantsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[22]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1524,7 +1604,7 @@ func (x *ListGrantsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListGrantsResponse.ProtoReflect.Descriptor instead.
 func (*ListGrantsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ListGrantsResponse) GetGrants() []*Grant {
@@ -1556,7 +1636,7 @@ type AnswerReceipt struct {
 
 func (x *AnswerReceipt) Reset() {
 	*x = AnswerReceipt{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[23]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1568,7 +1648,7 @@ func (x *AnswerReceipt) String() string {
 func (*AnswerReceipt) ProtoMessage() {}
 
 func (x *AnswerReceipt) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[23]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1581,7 +1661,7 @@ func (x *AnswerReceipt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnswerReceipt.ProtoReflect.Descriptor instead.
 func (*AnswerReceipt) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *AnswerReceipt) GetAsker() uint32 {
@@ -1687,7 +1767,7 @@ type QuotedAuthor struct {
 
 func (x *QuotedAuthor) Reset() {
 	*x = QuotedAuthor{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[24]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1699,7 +1779,7 @@ func (x *QuotedAuthor) String() string {
 func (*QuotedAuthor) ProtoMessage() {}
 
 func (x *QuotedAuthor) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[24]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1712,7 +1792,7 @@ func (x *QuotedAuthor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QuotedAuthor.ProtoReflect.Descriptor instead.
 func (*QuotedAuthor) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *QuotedAuthor) GetConversationId() uint64 {
@@ -1745,7 +1825,7 @@ type AuthorAllowsResponse struct {
 
 func (x *AuthorAllowsResponse) Reset() {
 	*x = AuthorAllowsResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[25]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1757,7 +1837,7 @@ func (x *AuthorAllowsResponse) String() string {
 func (*AuthorAllowsResponse) ProtoMessage() {}
 
 func (x *AuthorAllowsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[25]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1770,7 +1850,7 @@ func (x *AuthorAllowsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuthorAllowsResponse.ProtoReflect.Descriptor instead.
 func (*AuthorAllowsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *AuthorAllowsResponse) GetYes() bool {
@@ -1798,7 +1878,7 @@ type OpenAnswer struct {
 
 func (x *OpenAnswer) Reset() {
 	*x = OpenAnswer{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[26]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1810,7 +1890,7 @@ func (x *OpenAnswer) String() string {
 func (*OpenAnswer) ProtoMessage() {}
 
 func (x *OpenAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[26]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1823,7 +1903,7 @@ func (x *OpenAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenAnswer.ProtoReflect.Descriptor instead.
 func (*OpenAnswer) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *OpenAnswer) GetAssistant() string {
@@ -1902,7 +1982,7 @@ type AnswerPart struct {
 
 func (x *AnswerPart) Reset() {
 	*x = AnswerPart{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[27]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1914,7 +1994,7 @@ func (x *AnswerPart) String() string {
 func (*AnswerPart) ProtoMessage() {}
 
 func (x *AnswerPart) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[27]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1927,7 +2007,7 @@ func (x *AnswerPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnswerPart.ProtoReflect.Descriptor instead.
 func (*AnswerPart) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *AnswerPart) GetText() string {
@@ -1959,7 +2039,7 @@ type OpenQuestion struct {
 
 func (x *OpenQuestion) Reset() {
 	*x = OpenQuestion{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[28]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1971,7 +2051,7 @@ func (x *OpenQuestion) String() string {
 func (*OpenQuestion) ProtoMessage() {}
 
 func (x *OpenQuestion) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[28]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1984,7 +2064,7 @@ func (x *OpenQuestion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenQuestion.ProtoReflect.Descriptor instead.
 func (*OpenQuestion) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *OpenQuestion) GetConversationId() uint64 {
@@ -2039,7 +2119,7 @@ type QuestionQuota struct {
 
 func (x *QuestionQuota) Reset() {
 	*x = QuestionQuota{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[29]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2051,7 +2131,7 @@ func (x *QuestionQuota) String() string {
 func (*QuestionQuota) ProtoMessage() {}
 
 func (x *QuestionQuota) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[29]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2064,7 +2144,7 @@ func (x *QuestionQuota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QuestionQuota.ProtoReflect.Descriptor instead.
 func (*QuestionQuota) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *QuestionQuota) GetCountsUntil() int64 {
@@ -2095,7 +2175,7 @@ type AssistantUse struct {
 
 func (x *AssistantUse) Reset() {
 	*x = AssistantUse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[30]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2107,7 +2187,7 @@ func (x *AssistantUse) String() string {
 func (*AssistantUse) ProtoMessage() {}
 
 func (x *AssistantUse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[30]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2120,7 +2200,7 @@ func (x *AssistantUse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AssistantUse.ProtoReflect.Descriptor instead.
 func (*AssistantUse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *AssistantUse) GetAt() int64 {
@@ -2219,7 +2299,7 @@ type UseTexts struct {
 
 func (x *UseTexts) Reset() {
 	*x = UseTexts{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[31]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2231,7 +2311,7 @@ func (x *UseTexts) String() string {
 func (*UseTexts) ProtoMessage() {}
 
 func (x *UseTexts) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[31]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2244,7 +2324,7 @@ func (x *UseTexts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UseTexts.ProtoReflect.Descriptor instead.
 func (*UseTexts) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *UseTexts) GetQuestion() string {
@@ -2272,7 +2352,7 @@ type KeptQuestion struct {
 
 func (x *KeptQuestion) Reset() {
 	*x = KeptQuestion{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[32]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2284,7 +2364,7 @@ func (x *KeptQuestion) String() string {
 func (*KeptQuestion) ProtoMessage() {}
 
 func (x *KeptQuestion) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[32]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2297,7 +2377,7 @@ func (x *KeptQuestion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeptQuestion.ProtoReflect.Descriptor instead.
 func (*KeptQuestion) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *KeptQuestion) GetUse() uint64 {
@@ -2325,7 +2405,7 @@ type ForgetUseTextsRequest struct {
 
 func (x *ForgetUseTextsRequest) Reset() {
 	*x = ForgetUseTextsRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[33]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2337,7 +2417,7 @@ func (x *ForgetUseTextsRequest) String() string {
 func (*ForgetUseTextsRequest) ProtoMessage() {}
 
 func (x *ForgetUseTextsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[33]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2350,7 +2430,7 @@ func (x *ForgetUseTextsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetUseTextsRequest.ProtoReflect.Descriptor instead.
 func (*ForgetUseTextsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ForgetUseTextsRequest) GetConversationId() uint64 {
@@ -2382,7 +2462,7 @@ type ForgetUseTextsResponse struct {
 
 func (x *ForgetUseTextsResponse) Reset() {
 	*x = ForgetUseTextsResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[34]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2394,7 +2474,7 @@ func (x *ForgetUseTextsResponse) String() string {
 func (*ForgetUseTextsResponse) ProtoMessage() {}
 
 func (x *ForgetUseTextsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[34]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2407,7 +2487,7 @@ func (x *ForgetUseTextsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetUseTextsResponse.ProtoReflect.Descriptor instead.
 func (*ForgetUseTextsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{36}
 }
 
 type ListUsageRequest struct {
@@ -2420,7 +2500,7 @@ type ListUsageRequest struct {
 
 func (x *ListUsageRequest) Reset() {
 	*x = ListUsageRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[35]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2432,7 +2512,7 @@ func (x *ListUsageRequest) String() string {
 func (*ListUsageRequest) ProtoMessage() {}
 
 func (x *ListUsageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[35]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2445,7 +2525,7 @@ func (x *ListUsageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListUsageRequest.ProtoReflect.Descriptor instead.
 func (*ListUsageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ListUsageRequest) GetCursor() string {
@@ -2473,7 +2553,7 @@ type AuditUsageRequest struct {
 
 func (x *AuditUsageRequest) Reset() {
 	*x = AuditUsageRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[36]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2485,7 +2565,7 @@ func (x *AuditUsageRequest) String() string {
 func (*AuditUsageRequest) ProtoMessage() {}
 
 func (x *AuditUsageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[36]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2498,7 +2578,7 @@ func (x *AuditUsageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditUsageRequest.ProtoReflect.Descriptor instead.
 func (*AuditUsageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *AuditUsageRequest) GetUserId() string {
@@ -2532,7 +2612,7 @@ type ListUsageResponse struct {
 
 func (x *ListUsageResponse) Reset() {
 	*x = ListUsageResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[37]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2544,7 +2624,7 @@ func (x *ListUsageResponse) String() string {
 func (*ListUsageResponse) ProtoMessage() {}
 
 func (x *ListUsageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[37]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2557,7 +2637,7 @@ func (x *ListUsageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListUsageResponse.ProtoReflect.Descriptor instead.
 func (*ListUsageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{37}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ListUsageResponse) GetUses() []*UseItem {
@@ -2584,7 +2664,7 @@ type UseItem struct {
 
 func (x *UseItem) Reset() {
 	*x = UseItem{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[38]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2596,7 +2676,7 @@ func (x *UseItem) String() string {
 func (*UseItem) ProtoMessage() {}
 
 func (x *UseItem) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[38]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2609,7 +2689,7 @@ func (x *UseItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UseItem.ProtoReflect.Descriptor instead.
 func (*UseItem) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{38}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *UseItem) GetUse() *AssistantUse {
@@ -2640,7 +2720,7 @@ type AdmitQuestionRequest struct {
 
 func (x *AdmitQuestionRequest) Reset() {
 	*x = AdmitQuestionRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[39]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2652,7 +2732,7 @@ func (x *AdmitQuestionRequest) String() string {
 func (*AdmitQuestionRequest) ProtoMessage() {}
 
 func (x *AdmitQuestionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[39]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2665,7 +2745,7 @@ func (x *AdmitQuestionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdmitQuestionRequest.ProtoReflect.Descriptor instead.
 func (*AdmitQuestionRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{39}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *AdmitQuestionRequest) GetAssistant() string {
@@ -2722,7 +2802,7 @@ type AdmitQuestionResponse struct {
 
 func (x *AdmitQuestionResponse) Reset() {
 	*x = AdmitQuestionResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[40]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2734,7 +2814,7 @@ func (x *AdmitQuestionResponse) String() string {
 func (*AdmitQuestionResponse) ProtoMessage() {}
 
 func (x *AdmitQuestionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[40]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2747,7 +2827,7 @@ func (x *AdmitQuestionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdmitQuestionResponse.ProtoReflect.Descriptor instead.
 func (*AdmitQuestionResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{40}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *AdmitQuestionResponse) GetRefusal() Generated_Ending {
@@ -2789,7 +2869,7 @@ type RecordOutcomeRequest struct {
 
 func (x *RecordOutcomeRequest) Reset() {
 	*x = RecordOutcomeRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[41]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2801,7 +2881,7 @@ func (x *RecordOutcomeRequest) String() string {
 func (*RecordOutcomeRequest) ProtoMessage() {}
 
 func (x *RecordOutcomeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[41]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2814,7 +2894,7 @@ func (x *RecordOutcomeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordOutcomeRequest.ProtoReflect.Descriptor instead.
 func (*RecordOutcomeRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{41}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *RecordOutcomeRequest) GetUse() uint64 {
@@ -2846,7 +2926,7 @@ type RecordOutcomeResponse struct {
 
 func (x *RecordOutcomeResponse) Reset() {
 	*x = RecordOutcomeResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[42]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2858,7 +2938,7 @@ func (x *RecordOutcomeResponse) String() string {
 func (*RecordOutcomeResponse) ProtoMessage() {}
 
 func (x *RecordOutcomeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[42]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2871,7 +2951,7 @@ func (x *RecordOutcomeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordOutcomeResponse.ProtoReflect.Descriptor instead.
 func (*RecordOutcomeResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{42}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{44}
 }
 
 type IsQuestionOpenRequest struct {
@@ -2883,7 +2963,7 @@ type IsQuestionOpenRequest struct {
 
 func (x *IsQuestionOpenRequest) Reset() {
 	*x = IsQuestionOpenRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[43]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2895,7 +2975,7 @@ func (x *IsQuestionOpenRequest) String() string {
 func (*IsQuestionOpenRequest) ProtoMessage() {}
 
 func (x *IsQuestionOpenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[43]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2908,7 +2988,7 @@ func (x *IsQuestionOpenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IsQuestionOpenRequest.ProtoReflect.Descriptor instead.
 func (*IsQuestionOpenRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{43}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *IsQuestionOpenRequest) GetUse() uint64 {
@@ -2927,7 +3007,7 @@ type IsQuestionOpenResponse struct {
 
 func (x *IsQuestionOpenResponse) Reset() {
 	*x = IsQuestionOpenResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[44]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2939,7 +3019,7 @@ func (x *IsQuestionOpenResponse) String() string {
 func (*IsQuestionOpenResponse) ProtoMessage() {}
 
 func (x *IsQuestionOpenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[44]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2952,7 +3032,7 @@ func (x *IsQuestionOpenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IsQuestionOpenResponse.ProtoReflect.Descriptor instead.
 func (*IsQuestionOpenResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{44}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *IsQuestionOpenResponse) GetYes() bool {
@@ -2979,7 +3059,7 @@ type ReadPassagesRequest struct {
 
 func (x *ReadPassagesRequest) Reset() {
 	*x = ReadPassagesRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[45]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2991,7 +3071,7 @@ func (x *ReadPassagesRequest) String() string {
 func (*ReadPassagesRequest) ProtoMessage() {}
 
 func (x *ReadPassagesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[45]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3004,7 +3084,7 @@ func (x *ReadPassagesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadPassagesRequest.ProtoReflect.Descriptor instead.
 func (*ReadPassagesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{45}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ReadPassagesRequest) GetConversationId() uint64 {
@@ -3084,7 +3164,7 @@ type ReadPassagesResponse struct {
 
 func (x *ReadPassagesResponse) Reset() {
 	*x = ReadPassagesResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[46]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3096,7 +3176,7 @@ func (x *ReadPassagesResponse) String() string {
 func (*ReadPassagesResponse) ProtoMessage() {}
 
 func (x *ReadPassagesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[46]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3109,7 +3189,7 @@ func (x *ReadPassagesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadPassagesResponse.ProtoReflect.Descriptor instead.
 func (*ReadPassagesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{46}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *ReadPassagesResponse) GetName() string {
@@ -3173,7 +3253,7 @@ type Passage struct {
 
 func (x *Passage) Reset() {
 	*x = Passage{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[47]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3185,7 +3265,7 @@ func (x *Passage) String() string {
 func (*Passage) ProtoMessage() {}
 
 func (x *Passage) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[47]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3198,7 +3278,7 @@ func (x *Passage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Passage.ProtoReflect.Descriptor instead.
 func (*Passage) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{47}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Passage) GetSeq() uint64 {
@@ -3282,7 +3362,7 @@ type PassageDate struct {
 
 func (x *PassageDate) Reset() {
 	*x = PassageDate{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[48]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3294,7 +3374,7 @@ func (x *PassageDate) String() string {
 func (*PassageDate) ProtoMessage() {}
 
 func (x *PassageDate) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[48]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3307,7 +3387,7 @@ func (x *PassageDate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PassageDate.ProtoReflect.Descriptor instead.
 func (*PassageDate) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{48}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *PassageDate) GetStartsAt() int64 {
@@ -3341,7 +3421,7 @@ type AllowsShowingRequest struct {
 
 func (x *AllowsShowingRequest) Reset() {
 	*x = AllowsShowingRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[49]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3353,7 +3433,7 @@ func (x *AllowsShowingRequest) String() string {
 func (*AllowsShowingRequest) ProtoMessage() {}
 
 func (x *AllowsShowingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[49]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3366,7 +3446,7 @@ func (x *AllowsShowingRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AllowsShowingRequest.ProtoReflect.Descriptor instead.
 func (*AllowsShowingRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{49}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *AllowsShowingRequest) GetUserId() string {
@@ -3393,7 +3473,7 @@ type AllowsShowingResponse struct {
 
 func (x *AllowsShowingResponse) Reset() {
 	*x = AllowsShowingResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[50]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3405,7 +3485,7 @@ func (x *AllowsShowingResponse) String() string {
 func (*AllowsShowingResponse) ProtoMessage() {}
 
 func (x *AllowsShowingResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[50]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3418,7 +3498,7 @@ func (x *AllowsShowingResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AllowsShowingResponse.ProtoReflect.Descriptor instead.
 func (*AllowsShowingResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{50}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *AllowsShowingResponse) GetYes() bool {
@@ -3445,7 +3525,7 @@ type AssistantHistoryRequest struct {
 
 func (x *AssistantHistoryRequest) Reset() {
 	*x = AssistantHistoryRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[51]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3457,7 +3537,7 @@ func (x *AssistantHistoryRequest) String() string {
 func (*AssistantHistoryRequest) ProtoMessage() {}
 
 func (x *AssistantHistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[51]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3470,7 +3550,7 @@ func (x *AssistantHistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AssistantHistoryRequest.ProtoReflect.Descriptor instead.
 func (*AssistantHistoryRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{51}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *AssistantHistoryRequest) GetConversationId() uint64 {
@@ -3502,7 +3582,7 @@ type AssistantHistoryResponse struct {
 
 func (x *AssistantHistoryResponse) Reset() {
 	*x = AssistantHistoryResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[52]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3514,7 +3594,7 @@ func (x *AssistantHistoryResponse) String() string {
 func (*AssistantHistoryResponse) ProtoMessage() {}
 
 func (x *AssistantHistoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[52]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3527,7 +3607,7 @@ func (x *AssistantHistoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AssistantHistoryResponse.ProtoReflect.Descriptor instead.
 func (*AssistantHistoryResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{52}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *AssistantHistoryResponse) GetQuestion() string {
@@ -3592,7 +3672,7 @@ type HistoryTurn struct {
 
 func (x *HistoryTurn) Reset() {
 	*x = HistoryTurn{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[53]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3604,7 +3684,7 @@ func (x *HistoryTurn) String() string {
 func (*HistoryTurn) ProtoMessage() {}
 
 func (x *HistoryTurn) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[53]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3617,7 +3697,7 @@ func (x *HistoryTurn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryTurn.ProtoReflect.Descriptor instead.
 func (*HistoryTurn) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{53}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *HistoryTurn) GetQuestion() string {
@@ -3664,7 +3744,7 @@ type WaitingAnswersRequest struct {
 
 func (x *WaitingAnswersRequest) Reset() {
 	*x = WaitingAnswersRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[54]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3676,7 +3756,7 @@ func (x *WaitingAnswersRequest) String() string {
 func (*WaitingAnswersRequest) ProtoMessage() {}
 
 func (x *WaitingAnswersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[54]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3689,7 +3769,7 @@ func (x *WaitingAnswersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitingAnswersRequest.ProtoReflect.Descriptor instead.
 func (*WaitingAnswersRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{54}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *WaitingAnswersRequest) GetConversationId() uint64 {
@@ -3708,7 +3788,7 @@ type WaitingAnswersResponse struct {
 
 func (x *WaitingAnswersResponse) Reset() {
 	*x = WaitingAnswersResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[55]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3720,7 +3800,7 @@ func (x *WaitingAnswersResponse) String() string {
 func (*WaitingAnswersResponse) ProtoMessage() {}
 
 func (x *WaitingAnswersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[55]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3733,7 +3813,7 @@ func (x *WaitingAnswersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitingAnswersResponse.ProtoReflect.Descriptor instead.
 func (*WaitingAnswersResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{55}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *WaitingAnswersResponse) GetQuestions() []uint64 {
@@ -3753,7 +3833,7 @@ type AnswerEndingRequest struct {
 
 func (x *AnswerEndingRequest) Reset() {
 	*x = AnswerEndingRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[56]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3765,7 +3845,7 @@ func (x *AnswerEndingRequest) String() string {
 func (*AnswerEndingRequest) ProtoMessage() {}
 
 func (x *AnswerEndingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[56]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3778,7 +3858,7 @@ func (x *AnswerEndingRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnswerEndingRequest.ProtoReflect.Descriptor instead.
 func (*AnswerEndingRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{56}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *AnswerEndingRequest) GetConversationId() uint64 {
@@ -3804,7 +3884,7 @@ type AnswerEndingResponse struct {
 
 func (x *AnswerEndingResponse) Reset() {
 	*x = AnswerEndingResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[57]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3816,7 +3896,7 @@ func (x *AnswerEndingResponse) String() string {
 func (*AnswerEndingResponse) ProtoMessage() {}
 
 func (x *AnswerEndingResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[57]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3829,7 +3909,7 @@ func (x *AnswerEndingResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnswerEndingResponse.ProtoReflect.Descriptor instead.
 func (*AnswerEndingResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{57}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *AnswerEndingResponse) GetEnding() Generated_Ending {
@@ -3849,7 +3929,7 @@ type BeginAnswerRequest struct {
 
 func (x *BeginAnswerRequest) Reset() {
 	*x = BeginAnswerRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[58]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3861,7 +3941,7 @@ func (x *BeginAnswerRequest) String() string {
 func (*BeginAnswerRequest) ProtoMessage() {}
 
 func (x *BeginAnswerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[58]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3874,7 +3954,7 @@ func (x *BeginAnswerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginAnswerRequest.ProtoReflect.Descriptor instead.
 func (*BeginAnswerRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{58}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *BeginAnswerRequest) GetConversationId() uint64 {
@@ -3904,7 +3984,7 @@ type BeginAnswerResponse struct {
 
 func (x *BeginAnswerResponse) Reset() {
 	*x = BeginAnswerResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[59]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3916,7 +3996,7 @@ func (x *BeginAnswerResponse) String() string {
 func (*BeginAnswerResponse) ProtoMessage() {}
 
 func (x *BeginAnswerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[59]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3929,7 +4009,7 @@ func (x *BeginAnswerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginAnswerResponse.ProtoReflect.Descriptor instead.
 func (*BeginAnswerResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{59}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *BeginAnswerResponse) GetAttempt() uint32 {
@@ -3983,7 +4063,7 @@ type WriteAnswerRequest struct {
 
 func (x *WriteAnswerRequest) Reset() {
 	*x = WriteAnswerRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[60]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3995,7 +4075,7 @@ func (x *WriteAnswerRequest) String() string {
 func (*WriteAnswerRequest) ProtoMessage() {}
 
 func (x *WriteAnswerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[60]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4008,7 +4088,7 @@ func (x *WriteAnswerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriteAnswerRequest.ProtoReflect.Descriptor instead.
 func (*WriteAnswerRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{60}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *WriteAnswerRequest) GetConversationId() uint64 {
@@ -4076,7 +4156,7 @@ type WriteAnswerResponse struct {
 
 func (x *WriteAnswerResponse) Reset() {
 	*x = WriteAnswerResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[61]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4088,7 +4168,7 @@ func (x *WriteAnswerResponse) String() string {
 func (*WriteAnswerResponse) ProtoMessage() {}
 
 func (x *WriteAnswerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[61]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4101,7 +4181,7 @@ func (x *WriteAnswerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriteAnswerResponse.ProtoReflect.Descriptor instead.
 func (*WriteAnswerResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{61}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *WriteAnswerResponse) GetOver() bool {
@@ -4120,7 +4200,7 @@ type AbortAnswerRequest struct {
 
 func (x *AbortAnswerRequest) Reset() {
 	*x = AbortAnswerRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[62]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4132,7 +4212,7 @@ func (x *AbortAnswerRequest) String() string {
 func (*AbortAnswerRequest) ProtoMessage() {}
 
 func (x *AbortAnswerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[62]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4145,7 +4225,7 @@ func (x *AbortAnswerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbortAnswerRequest.ProtoReflect.Descriptor instead.
 func (*AbortAnswerRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{62}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *AbortAnswerRequest) GetQuestion() uint64 {
@@ -4163,7 +4243,7 @@ type AbortAnswerResponse struct {
 
 func (x *AbortAnswerResponse) Reset() {
 	*x = AbortAnswerResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[63]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4175,7 +4255,7 @@ func (x *AbortAnswerResponse) String() string {
 func (*AbortAnswerResponse) ProtoMessage() {}
 
 func (x *AbortAnswerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[63]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4188,7 +4268,7 @@ func (x *AbortAnswerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbortAnswerResponse.ProtoReflect.Descriptor instead.
 func (*AbortAnswerResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{63}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{65}
 }
 
 type ForgetAnswersRequest struct {
@@ -4201,7 +4281,7 @@ type ForgetAnswersRequest struct {
 
 func (x *ForgetAnswersRequest) Reset() {
 	*x = ForgetAnswersRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[64]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4213,7 +4293,7 @@ func (x *ForgetAnswersRequest) String() string {
 func (*ForgetAnswersRequest) ProtoMessage() {}
 
 func (x *ForgetAnswersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[64]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4226,7 +4306,7 @@ func (x *ForgetAnswersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetAnswersRequest.ProtoReflect.Descriptor instead.
 func (*ForgetAnswersRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{64}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *ForgetAnswersRequest) GetMember() uint32 {
@@ -4251,7 +4331,7 @@ type ForgetAnswersResponse struct {
 
 func (x *ForgetAnswersResponse) Reset() {
 	*x = ForgetAnswersResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[65]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4263,7 +4343,7 @@ func (x *ForgetAnswersResponse) String() string {
 func (*ForgetAnswersResponse) ProtoMessage() {}
 
 func (x *ForgetAnswersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[65]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4276,7 +4356,7 @@ func (x *ForgetAnswersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetAnswersResponse.ProtoReflect.Descriptor instead.
 func (*ForgetAnswersResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{65}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{67}
 }
 
 type RetryStalledRequest struct {
@@ -4288,7 +4368,7 @@ type RetryStalledRequest struct {
 
 func (x *RetryStalledRequest) Reset() {
 	*x = RetryStalledRequest{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[66]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4300,7 +4380,7 @@ func (x *RetryStalledRequest) String() string {
 func (*RetryStalledRequest) ProtoMessage() {}
 
 func (x *RetryStalledRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[66]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4313,7 +4393,7 @@ func (x *RetryStalledRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryStalledRequest.ProtoReflect.Descriptor instead.
 func (*RetryStalledRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{66}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *RetryStalledRequest) GetQuestion() uint64 {
@@ -4331,7 +4411,7 @@ type RetryStalledResponse struct {
 
 func (x *RetryStalledResponse) Reset() {
 	*x = RetryStalledResponse{}
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[67]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4343,7 +4423,7 @@ func (x *RetryStalledResponse) String() string {
 func (*RetryStalledResponse) ProtoMessage() {}
 
 func (x *RetryStalledResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[67]
+	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4356,7 +4436,7 @@ func (x *RetryStalledResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryStalledResponse.ProtoReflect.Descriptor instead.
 func (*RetryStalledResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{67}
+	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{69}
 }
 
 var File_actors_feature_assistants_assistants_proto protoreflect.FileDescriptor
@@ -4446,7 +4526,10 @@ const file_actors_feature_assistants_assistants_proto_rawDesc = "" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x1b\n" +
 	"\tparent_id\x18\x03 \x01(\x04R\bparentId\x12\x12\n" +
-	"\x04post\x18\x04 \x01(\x04R\x04post\"\xbc\x02\n" +
+	"\x04post\x18\x04 \x01(\x04R\x04post\"<\n" +
+	"\x11CheckGrantRequest\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"\x14\n" +
+	"\x12CheckGrantResponse\"\xbc\x02\n" +
 	"\fGrantRequest\x12\"\n" +
 	"\tassistant\x18\x01 \x01(\tB\x04\xb8\xb5\x18\x04R\tassistant\x12*\n" +
 	"\x05scope\x18\x02 \x01(\x0e2\x14.kith.v1.Grant.ScopeR\x05scope\x12'\n" +
@@ -4679,7 +4762,7 @@ const file_actors_feature_assistants_assistants_proto_rawDesc = "" +
 	"\x15ForgetAnswersResponse\"1\n" +
 	"\x13RetryStalledRequest\x12\x1a\n" +
 	"\bquestion\x18\x01 \x01(\x04R\bquestion\"\x16\n" +
-	"\x14RetryStalledResponse2\xb1\x12\n" +
+	"\x14RetryStalledResponse2\x98\x13\n" +
 	"\n" +
 	"Assistants\x12T\n" +
 	"\x04List\x12\x1e.kith.v1.ListAssistantsRequest\x1a\x1f.kith.v1.ListAssistantsResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12f\n" +
@@ -4687,7 +4770,9 @@ const file_actors_feature_assistants_assistants_proto_rawDesc = "" +
 	"\x04Text\x12\x1a.kith.v1.AnswerTextRequest\x1a\x1b.kith.v1.AnswerTextResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12^\n" +
 	"\aReceipt\x12\x1d.kith.v1.AnswerReceiptRequest\x1a\x16.kith.v1.AnswerReceipt\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12_\n" +
 	"\x04Stop\x12\x1a.kith.v1.StopAnswerRequest\x1a\x1b.kith.v1.StopAnswerResponse\"\x1e\x8a\xb5\x18\x1a\b\x02\x12\x0fconversation_id0\x01@\x01\x88\x01\x01\x12C\n" +
-	"\x05Grant\x12\x15.kith.v1.GrantRequest\x1a\x16.kith.v1.GrantResponse\"\v\x8a\xb5\x18\a\b\x01@\x01\x88\x01\x01\x12Q\n" +
+	"\x05Grant\x12\x15.kith.v1.GrantRequest\x1a\x16.kith.v1.GrantResponse\"\v\x8a\xb5\x18\a\b\x01@\x01\x88\x01\x01\x12e\n" +
+	"\n" +
+	"CheckGrant\x12\x1a.kith.v1.CheckGrantRequest\x1a\x1b.kith.v1.CheckGrantResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12Q\n" +
 	"\x06Revoke\x12\x1b.kith.v1.RevokeGrantRequest\x1a\x1c.kith.v1.RevokeGrantResponse\"\f\x8a\xb5\x18\b\b\x010\x01@\x01P\x01\x12N\n" +
 	"\x06Grants\x12\x1a.kith.v1.ListGrantsRequest\x1a\x1b.kith.v1.ListGrantsResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12M\n" +
 	"\x05Usage\x12\x19.kith.v1.ListUsageRequest\x1a\x1a.kith.v1.ListUsageResponse\"\r\x8a\xb5\x18\x06\b\x01@\x01P\x01\x90\x02\x01\x12Y\n" +
@@ -4724,7 +4809,7 @@ func file_actors_feature_assistants_assistants_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_feature_assistants_assistants_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_actors_feature_assistants_assistants_proto_msgTypes = make([]protoimpl.MessageInfo, 68)
+var file_actors_feature_assistants_assistants_proto_msgTypes = make([]protoimpl.MessageInfo, 70)
 var file_actors_feature_assistants_assistants_proto_goTypes = []any{
 	(Grant_Scope)(0),                 // 0: kith.v1.Grant.Scope
 	(AnswerReceipt_Field)(0),         // 1: kith.v1.AnswerReceipt.Field
@@ -4745,58 +4830,60 @@ var file_actors_feature_assistants_assistants_proto_goTypes = []any{
 	(*GrantsChanged)(nil),            // 16: kith.v1.GrantsChanged
 	(*Grant)(nil),                    // 17: kith.v1.Grant
 	(*AnswerSource)(nil),             // 18: kith.v1.AnswerSource
-	(*GrantRequest)(nil),             // 19: kith.v1.GrantRequest
-	(*GrantResponse)(nil),            // 20: kith.v1.GrantResponse
-	(*RevokeGrantRequest)(nil),       // 21: kith.v1.RevokeGrantRequest
-	(*RevokeGrantResponse)(nil),      // 22: kith.v1.RevokeGrantResponse
-	(*ListGrantsRequest)(nil),        // 23: kith.v1.ListGrantsRequest
-	(*ListGrantsResponse)(nil),       // 24: kith.v1.ListGrantsResponse
-	(*AnswerReceipt)(nil),            // 25: kith.v1.AnswerReceipt
-	(*QuotedAuthor)(nil),             // 26: kith.v1.QuotedAuthor
-	(*AuthorAllowsResponse)(nil),     // 27: kith.v1.AuthorAllowsResponse
-	(*OpenAnswer)(nil),               // 28: kith.v1.OpenAnswer
-	(*AnswerPart)(nil),               // 29: kith.v1.AnswerPart
-	(*OpenQuestion)(nil),             // 30: kith.v1.OpenQuestion
-	(*QuestionQuota)(nil),            // 31: kith.v1.QuestionQuota
-	(*AssistantUse)(nil),             // 32: kith.v1.AssistantUse
-	(*UseTexts)(nil),                 // 33: kith.v1.UseTexts
-	(*KeptQuestion)(nil),             // 34: kith.v1.KeptQuestion
-	(*ForgetUseTextsRequest)(nil),    // 35: kith.v1.ForgetUseTextsRequest
-	(*ForgetUseTextsResponse)(nil),   // 36: kith.v1.ForgetUseTextsResponse
-	(*ListUsageRequest)(nil),         // 37: kith.v1.ListUsageRequest
-	(*AuditUsageRequest)(nil),        // 38: kith.v1.AuditUsageRequest
-	(*ListUsageResponse)(nil),        // 39: kith.v1.ListUsageResponse
-	(*UseItem)(nil),                  // 40: kith.v1.UseItem
-	(*AdmitQuestionRequest)(nil),     // 41: kith.v1.AdmitQuestionRequest
-	(*AdmitQuestionResponse)(nil),    // 42: kith.v1.AdmitQuestionResponse
-	(*RecordOutcomeRequest)(nil),     // 43: kith.v1.RecordOutcomeRequest
-	(*RecordOutcomeResponse)(nil),    // 44: kith.v1.RecordOutcomeResponse
-	(*IsQuestionOpenRequest)(nil),    // 45: kith.v1.IsQuestionOpenRequest
-	(*IsQuestionOpenResponse)(nil),   // 46: kith.v1.IsQuestionOpenResponse
-	(*ReadPassagesRequest)(nil),      // 47: kith.v1.ReadPassagesRequest
-	(*ReadPassagesResponse)(nil),     // 48: kith.v1.ReadPassagesResponse
-	(*Passage)(nil),                  // 49: kith.v1.Passage
-	(*PassageDate)(nil),              // 50: kith.v1.PassageDate
-	(*AllowsShowingRequest)(nil),     // 51: kith.v1.AllowsShowingRequest
-	(*AllowsShowingResponse)(nil),    // 52: kith.v1.AllowsShowingResponse
-	(*AssistantHistoryRequest)(nil),  // 53: kith.v1.AssistantHistoryRequest
-	(*AssistantHistoryResponse)(nil), // 54: kith.v1.AssistantHistoryResponse
-	(*HistoryTurn)(nil),              // 55: kith.v1.HistoryTurn
-	(*WaitingAnswersRequest)(nil),    // 56: kith.v1.WaitingAnswersRequest
-	(*WaitingAnswersResponse)(nil),   // 57: kith.v1.WaitingAnswersResponse
-	(*AnswerEndingRequest)(nil),      // 58: kith.v1.AnswerEndingRequest
-	(*AnswerEndingResponse)(nil),     // 59: kith.v1.AnswerEndingResponse
-	(*BeginAnswerRequest)(nil),       // 60: kith.v1.BeginAnswerRequest
-	(*BeginAnswerResponse)(nil),      // 61: kith.v1.BeginAnswerResponse
-	(*WriteAnswerRequest)(nil),       // 62: kith.v1.WriteAnswerRequest
-	(*WriteAnswerResponse)(nil),      // 63: kith.v1.WriteAnswerResponse
-	(*AbortAnswerRequest)(nil),       // 64: kith.v1.AbortAnswerRequest
-	(*AbortAnswerResponse)(nil),      // 65: kith.v1.AbortAnswerResponse
-	(*ForgetAnswersRequest)(nil),     // 66: kith.v1.ForgetAnswersRequest
-	(*ForgetAnswersResponse)(nil),    // 67: kith.v1.ForgetAnswersResponse
-	(*RetryStalledRequest)(nil),      // 68: kith.v1.RetryStalledRequest
-	(*RetryStalledResponse)(nil),     // 69: kith.v1.RetryStalledResponse
-	(Generated_Ending)(0),            // 70: kith.v1.Generated.Ending
+	(*CheckGrantRequest)(nil),        // 19: kith.v1.CheckGrantRequest
+	(*CheckGrantResponse)(nil),       // 20: kith.v1.CheckGrantResponse
+	(*GrantRequest)(nil),             // 21: kith.v1.GrantRequest
+	(*GrantResponse)(nil),            // 22: kith.v1.GrantResponse
+	(*RevokeGrantRequest)(nil),       // 23: kith.v1.RevokeGrantRequest
+	(*RevokeGrantResponse)(nil),      // 24: kith.v1.RevokeGrantResponse
+	(*ListGrantsRequest)(nil),        // 25: kith.v1.ListGrantsRequest
+	(*ListGrantsResponse)(nil),       // 26: kith.v1.ListGrantsResponse
+	(*AnswerReceipt)(nil),            // 27: kith.v1.AnswerReceipt
+	(*QuotedAuthor)(nil),             // 28: kith.v1.QuotedAuthor
+	(*AuthorAllowsResponse)(nil),     // 29: kith.v1.AuthorAllowsResponse
+	(*OpenAnswer)(nil),               // 30: kith.v1.OpenAnswer
+	(*AnswerPart)(nil),               // 31: kith.v1.AnswerPart
+	(*OpenQuestion)(nil),             // 32: kith.v1.OpenQuestion
+	(*QuestionQuota)(nil),            // 33: kith.v1.QuestionQuota
+	(*AssistantUse)(nil),             // 34: kith.v1.AssistantUse
+	(*UseTexts)(nil),                 // 35: kith.v1.UseTexts
+	(*KeptQuestion)(nil),             // 36: kith.v1.KeptQuestion
+	(*ForgetUseTextsRequest)(nil),    // 37: kith.v1.ForgetUseTextsRequest
+	(*ForgetUseTextsResponse)(nil),   // 38: kith.v1.ForgetUseTextsResponse
+	(*ListUsageRequest)(nil),         // 39: kith.v1.ListUsageRequest
+	(*AuditUsageRequest)(nil),        // 40: kith.v1.AuditUsageRequest
+	(*ListUsageResponse)(nil),        // 41: kith.v1.ListUsageResponse
+	(*UseItem)(nil),                  // 42: kith.v1.UseItem
+	(*AdmitQuestionRequest)(nil),     // 43: kith.v1.AdmitQuestionRequest
+	(*AdmitQuestionResponse)(nil),    // 44: kith.v1.AdmitQuestionResponse
+	(*RecordOutcomeRequest)(nil),     // 45: kith.v1.RecordOutcomeRequest
+	(*RecordOutcomeResponse)(nil),    // 46: kith.v1.RecordOutcomeResponse
+	(*IsQuestionOpenRequest)(nil),    // 47: kith.v1.IsQuestionOpenRequest
+	(*IsQuestionOpenResponse)(nil),   // 48: kith.v1.IsQuestionOpenResponse
+	(*ReadPassagesRequest)(nil),      // 49: kith.v1.ReadPassagesRequest
+	(*ReadPassagesResponse)(nil),     // 50: kith.v1.ReadPassagesResponse
+	(*Passage)(nil),                  // 51: kith.v1.Passage
+	(*PassageDate)(nil),              // 52: kith.v1.PassageDate
+	(*AllowsShowingRequest)(nil),     // 53: kith.v1.AllowsShowingRequest
+	(*AllowsShowingResponse)(nil),    // 54: kith.v1.AllowsShowingResponse
+	(*AssistantHistoryRequest)(nil),  // 55: kith.v1.AssistantHistoryRequest
+	(*AssistantHistoryResponse)(nil), // 56: kith.v1.AssistantHistoryResponse
+	(*HistoryTurn)(nil),              // 57: kith.v1.HistoryTurn
+	(*WaitingAnswersRequest)(nil),    // 58: kith.v1.WaitingAnswersRequest
+	(*WaitingAnswersResponse)(nil),   // 59: kith.v1.WaitingAnswersResponse
+	(*AnswerEndingRequest)(nil),      // 60: kith.v1.AnswerEndingRequest
+	(*AnswerEndingResponse)(nil),     // 61: kith.v1.AnswerEndingResponse
+	(*BeginAnswerRequest)(nil),       // 62: kith.v1.BeginAnswerRequest
+	(*BeginAnswerResponse)(nil),      // 63: kith.v1.BeginAnswerResponse
+	(*WriteAnswerRequest)(nil),       // 64: kith.v1.WriteAnswerRequest
+	(*WriteAnswerResponse)(nil),      // 65: kith.v1.WriteAnswerResponse
+	(*AbortAnswerRequest)(nil),       // 66: kith.v1.AbortAnswerRequest
+	(*AbortAnswerResponse)(nil),      // 67: kith.v1.AbortAnswerResponse
+	(*ForgetAnswersRequest)(nil),     // 68: kith.v1.ForgetAnswersRequest
+	(*ForgetAnswersResponse)(nil),    // 69: kith.v1.ForgetAnswersResponse
+	(*RetryStalledRequest)(nil),      // 70: kith.v1.RetryStalledRequest
+	(*RetryStalledResponse)(nil),     // 71: kith.v1.RetryStalledResponse
+	(Generated_Ending)(0),            // 72: kith.v1.Generated.Ending
 }
 var file_actors_feature_assistants_assistants_proto_depIdxs = []int32{
 	4,  // 0: kith.v1.ListAssistantsResponse.assistants:type_name -> kith.v1.AssistantItem
@@ -4810,79 +4897,81 @@ var file_actors_feature_assistants_assistants_proto_depIdxs = []int32{
 	17, // 8: kith.v1.ListGrantsResponse.grants:type_name -> kith.v1.Grant
 	18, // 9: kith.v1.AnswerReceipt.sources:type_name -> kith.v1.AnswerSource
 	1,  // 10: kith.v1.AnswerReceipt.fields:type_name -> kith.v1.AnswerReceipt.Field
-	26, // 11: kith.v1.AnswerReceipt.authors:type_name -> kith.v1.QuotedAuthor
+	28, // 11: kith.v1.AnswerReceipt.authors:type_name -> kith.v1.QuotedAuthor
 	17, // 12: kith.v1.OpenQuestion.grants:type_name -> kith.v1.Grant
 	0,  // 13: kith.v1.AssistantUse.scopes:type_name -> kith.v1.Grant.Scope
 	1,  // 14: kith.v1.AssistantUse.fields:type_name -> kith.v1.AnswerReceipt.Field
-	70, // 15: kith.v1.AssistantUse.ending:type_name -> kith.v1.Generated.Ending
-	40, // 16: kith.v1.ListUsageResponse.uses:type_name -> kith.v1.UseItem
-	32, // 17: kith.v1.UseItem.use:type_name -> kith.v1.AssistantUse
-	33, // 18: kith.v1.UseItem.texts:type_name -> kith.v1.UseTexts
-	70, // 19: kith.v1.AdmitQuestionResponse.refusal:type_name -> kith.v1.Generated.Ending
+	72, // 15: kith.v1.AssistantUse.ending:type_name -> kith.v1.Generated.Ending
+	42, // 16: kith.v1.ListUsageResponse.uses:type_name -> kith.v1.UseItem
+	34, // 17: kith.v1.UseItem.use:type_name -> kith.v1.AssistantUse
+	35, // 18: kith.v1.UseItem.texts:type_name -> kith.v1.UseTexts
+	72, // 19: kith.v1.AdmitQuestionResponse.refusal:type_name -> kith.v1.Generated.Ending
 	17, // 20: kith.v1.AdmitQuestionResponse.grants:type_name -> kith.v1.Grant
-	32, // 21: kith.v1.RecordOutcomeRequest.outcome:type_name -> kith.v1.AssistantUse
-	33, // 22: kith.v1.RecordOutcomeRequest.texts:type_name -> kith.v1.UseTexts
-	49, // 23: kith.v1.ReadPassagesResponse.passages:type_name -> kith.v1.Passage
-	50, // 24: kith.v1.Passage.dates:type_name -> kith.v1.PassageDate
-	26, // 25: kith.v1.Passage.authors:type_name -> kith.v1.QuotedAuthor
-	55, // 26: kith.v1.AssistantHistoryResponse.turns:type_name -> kith.v1.HistoryTurn
-	26, // 27: kith.v1.AssistantHistoryResponse.authors:type_name -> kith.v1.QuotedAuthor
-	26, // 28: kith.v1.HistoryTurn.authors:type_name -> kith.v1.QuotedAuthor
-	70, // 29: kith.v1.AnswerEndingResponse.ending:type_name -> kith.v1.Generated.Ending
-	25, // 30: kith.v1.WriteAnswerRequest.receipt:type_name -> kith.v1.AnswerReceipt
-	70, // 31: kith.v1.WriteAnswerRequest.ending:type_name -> kith.v1.Generated.Ending
+	34, // 21: kith.v1.RecordOutcomeRequest.outcome:type_name -> kith.v1.AssistantUse
+	35, // 22: kith.v1.RecordOutcomeRequest.texts:type_name -> kith.v1.UseTexts
+	51, // 23: kith.v1.ReadPassagesResponse.passages:type_name -> kith.v1.Passage
+	52, // 24: kith.v1.Passage.dates:type_name -> kith.v1.PassageDate
+	28, // 25: kith.v1.Passage.authors:type_name -> kith.v1.QuotedAuthor
+	57, // 26: kith.v1.AssistantHistoryResponse.turns:type_name -> kith.v1.HistoryTurn
+	28, // 27: kith.v1.AssistantHistoryResponse.authors:type_name -> kith.v1.QuotedAuthor
+	28, // 28: kith.v1.HistoryTurn.authors:type_name -> kith.v1.QuotedAuthor
+	72, // 29: kith.v1.AnswerEndingResponse.ending:type_name -> kith.v1.Generated.Ending
+	27, // 30: kith.v1.WriteAnswerRequest.receipt:type_name -> kith.v1.AnswerReceipt
+	72, // 31: kith.v1.WriteAnswerRequest.ending:type_name -> kith.v1.Generated.Ending
 	2,  // 32: kith.v1.Assistants.List:input_type -> kith.v1.ListAssistantsRequest
 	5,  // 33: kith.v1.Assistants.OpenAnswers:input_type -> kith.v1.OpenAnswersRequest
 	8,  // 34: kith.v1.Assistants.Text:input_type -> kith.v1.AnswerTextRequest
 	10, // 35: kith.v1.Assistants.Receipt:input_type -> kith.v1.AnswerReceiptRequest
 	11, // 36: kith.v1.Assistants.Stop:input_type -> kith.v1.StopAnswerRequest
-	19, // 37: kith.v1.Assistants.Grant:input_type -> kith.v1.GrantRequest
-	21, // 38: kith.v1.Assistants.Revoke:input_type -> kith.v1.RevokeGrantRequest
-	23, // 39: kith.v1.Assistants.Grants:input_type -> kith.v1.ListGrantsRequest
-	37, // 40: kith.v1.Assistants.Usage:input_type -> kith.v1.ListUsageRequest
-	38, // 41: kith.v1.Assistants.Audit:input_type -> kith.v1.AuditUsageRequest
-	41, // 42: kith.v1.Assistants.Admit:input_type -> kith.v1.AdmitQuestionRequest
-	43, // 43: kith.v1.Assistants.RecordOutcome:input_type -> kith.v1.RecordOutcomeRequest
-	45, // 44: kith.v1.Assistants.IsQuestionOpen:input_type -> kith.v1.IsQuestionOpenRequest
-	35, // 45: kith.v1.Assistants.ForgetTexts:input_type -> kith.v1.ForgetUseTextsRequest
-	47, // 46: kith.v1.Assistants.Read:input_type -> kith.v1.ReadPassagesRequest
-	51, // 47: kith.v1.Assistants.Allows:input_type -> kith.v1.AllowsShowingRequest
-	26, // 48: kith.v1.Assistants.AuthorAllows:input_type -> kith.v1.QuotedAuthor
-	53, // 49: kith.v1.Assistants.History:input_type -> kith.v1.AssistantHistoryRequest
-	56, // 50: kith.v1.Assistants.Waiting:input_type -> kith.v1.WaitingAnswersRequest
-	58, // 51: kith.v1.Assistants.Ended:input_type -> kith.v1.AnswerEndingRequest
-	60, // 52: kith.v1.Assistants.Begin:input_type -> kith.v1.BeginAnswerRequest
-	62, // 53: kith.v1.Assistants.Write:input_type -> kith.v1.WriteAnswerRequest
-	64, // 54: kith.v1.Assistants.Abort:input_type -> kith.v1.AbortAnswerRequest
-	66, // 55: kith.v1.Assistants.ForgetPage:input_type -> kith.v1.ForgetAnswersRequest
-	68, // 56: kith.v1.Assistants.RetryStalled:input_type -> kith.v1.RetryStalledRequest
-	3,  // 57: kith.v1.Assistants.List:output_type -> kith.v1.ListAssistantsResponse
-	6,  // 58: kith.v1.Assistants.OpenAnswers:output_type -> kith.v1.OpenAnswersResponse
-	9,  // 59: kith.v1.Assistants.Text:output_type -> kith.v1.AnswerTextResponse
-	25, // 60: kith.v1.Assistants.Receipt:output_type -> kith.v1.AnswerReceipt
-	12, // 61: kith.v1.Assistants.Stop:output_type -> kith.v1.StopAnswerResponse
-	20, // 62: kith.v1.Assistants.Grant:output_type -> kith.v1.GrantResponse
-	22, // 63: kith.v1.Assistants.Revoke:output_type -> kith.v1.RevokeGrantResponse
-	24, // 64: kith.v1.Assistants.Grants:output_type -> kith.v1.ListGrantsResponse
-	39, // 65: kith.v1.Assistants.Usage:output_type -> kith.v1.ListUsageResponse
-	39, // 66: kith.v1.Assistants.Audit:output_type -> kith.v1.ListUsageResponse
-	42, // 67: kith.v1.Assistants.Admit:output_type -> kith.v1.AdmitQuestionResponse
-	44, // 68: kith.v1.Assistants.RecordOutcome:output_type -> kith.v1.RecordOutcomeResponse
-	46, // 69: kith.v1.Assistants.IsQuestionOpen:output_type -> kith.v1.IsQuestionOpenResponse
-	36, // 70: kith.v1.Assistants.ForgetTexts:output_type -> kith.v1.ForgetUseTextsResponse
-	48, // 71: kith.v1.Assistants.Read:output_type -> kith.v1.ReadPassagesResponse
-	52, // 72: kith.v1.Assistants.Allows:output_type -> kith.v1.AllowsShowingResponse
-	27, // 73: kith.v1.Assistants.AuthorAllows:output_type -> kith.v1.AuthorAllowsResponse
-	54, // 74: kith.v1.Assistants.History:output_type -> kith.v1.AssistantHistoryResponse
-	57, // 75: kith.v1.Assistants.Waiting:output_type -> kith.v1.WaitingAnswersResponse
-	59, // 76: kith.v1.Assistants.Ended:output_type -> kith.v1.AnswerEndingResponse
-	61, // 77: kith.v1.Assistants.Begin:output_type -> kith.v1.BeginAnswerResponse
-	63, // 78: kith.v1.Assistants.Write:output_type -> kith.v1.WriteAnswerResponse
-	65, // 79: kith.v1.Assistants.Abort:output_type -> kith.v1.AbortAnswerResponse
-	67, // 80: kith.v1.Assistants.ForgetPage:output_type -> kith.v1.ForgetAnswersResponse
-	69, // 81: kith.v1.Assistants.RetryStalled:output_type -> kith.v1.RetryStalledResponse
-	57, // [57:82] is the sub-list for method output_type
-	32, // [32:57] is the sub-list for method input_type
+	21, // 37: kith.v1.Assistants.Grant:input_type -> kith.v1.GrantRequest
+	19, // 38: kith.v1.Assistants.CheckGrant:input_type -> kith.v1.CheckGrantRequest
+	23, // 39: kith.v1.Assistants.Revoke:input_type -> kith.v1.RevokeGrantRequest
+	25, // 40: kith.v1.Assistants.Grants:input_type -> kith.v1.ListGrantsRequest
+	39, // 41: kith.v1.Assistants.Usage:input_type -> kith.v1.ListUsageRequest
+	40, // 42: kith.v1.Assistants.Audit:input_type -> kith.v1.AuditUsageRequest
+	43, // 43: kith.v1.Assistants.Admit:input_type -> kith.v1.AdmitQuestionRequest
+	45, // 44: kith.v1.Assistants.RecordOutcome:input_type -> kith.v1.RecordOutcomeRequest
+	47, // 45: kith.v1.Assistants.IsQuestionOpen:input_type -> kith.v1.IsQuestionOpenRequest
+	37, // 46: kith.v1.Assistants.ForgetTexts:input_type -> kith.v1.ForgetUseTextsRequest
+	49, // 47: kith.v1.Assistants.Read:input_type -> kith.v1.ReadPassagesRequest
+	53, // 48: kith.v1.Assistants.Allows:input_type -> kith.v1.AllowsShowingRequest
+	28, // 49: kith.v1.Assistants.AuthorAllows:input_type -> kith.v1.QuotedAuthor
+	55, // 50: kith.v1.Assistants.History:input_type -> kith.v1.AssistantHistoryRequest
+	58, // 51: kith.v1.Assistants.Waiting:input_type -> kith.v1.WaitingAnswersRequest
+	60, // 52: kith.v1.Assistants.Ended:input_type -> kith.v1.AnswerEndingRequest
+	62, // 53: kith.v1.Assistants.Begin:input_type -> kith.v1.BeginAnswerRequest
+	64, // 54: kith.v1.Assistants.Write:input_type -> kith.v1.WriteAnswerRequest
+	66, // 55: kith.v1.Assistants.Abort:input_type -> kith.v1.AbortAnswerRequest
+	68, // 56: kith.v1.Assistants.ForgetPage:input_type -> kith.v1.ForgetAnswersRequest
+	70, // 57: kith.v1.Assistants.RetryStalled:input_type -> kith.v1.RetryStalledRequest
+	3,  // 58: kith.v1.Assistants.List:output_type -> kith.v1.ListAssistantsResponse
+	6,  // 59: kith.v1.Assistants.OpenAnswers:output_type -> kith.v1.OpenAnswersResponse
+	9,  // 60: kith.v1.Assistants.Text:output_type -> kith.v1.AnswerTextResponse
+	27, // 61: kith.v1.Assistants.Receipt:output_type -> kith.v1.AnswerReceipt
+	12, // 62: kith.v1.Assistants.Stop:output_type -> kith.v1.StopAnswerResponse
+	22, // 63: kith.v1.Assistants.Grant:output_type -> kith.v1.GrantResponse
+	20, // 64: kith.v1.Assistants.CheckGrant:output_type -> kith.v1.CheckGrantResponse
+	24, // 65: kith.v1.Assistants.Revoke:output_type -> kith.v1.RevokeGrantResponse
+	26, // 66: kith.v1.Assistants.Grants:output_type -> kith.v1.ListGrantsResponse
+	41, // 67: kith.v1.Assistants.Usage:output_type -> kith.v1.ListUsageResponse
+	41, // 68: kith.v1.Assistants.Audit:output_type -> kith.v1.ListUsageResponse
+	44, // 69: kith.v1.Assistants.Admit:output_type -> kith.v1.AdmitQuestionResponse
+	46, // 70: kith.v1.Assistants.RecordOutcome:output_type -> kith.v1.RecordOutcomeResponse
+	48, // 71: kith.v1.Assistants.IsQuestionOpen:output_type -> kith.v1.IsQuestionOpenResponse
+	38, // 72: kith.v1.Assistants.ForgetTexts:output_type -> kith.v1.ForgetUseTextsResponse
+	50, // 73: kith.v1.Assistants.Read:output_type -> kith.v1.ReadPassagesResponse
+	54, // 74: kith.v1.Assistants.Allows:output_type -> kith.v1.AllowsShowingResponse
+	29, // 75: kith.v1.Assistants.AuthorAllows:output_type -> kith.v1.AuthorAllowsResponse
+	56, // 76: kith.v1.Assistants.History:output_type -> kith.v1.AssistantHistoryResponse
+	59, // 77: kith.v1.Assistants.Waiting:output_type -> kith.v1.WaitingAnswersResponse
+	61, // 78: kith.v1.Assistants.Ended:output_type -> kith.v1.AnswerEndingResponse
+	63, // 79: kith.v1.Assistants.Begin:output_type -> kith.v1.BeginAnswerResponse
+	65, // 80: kith.v1.Assistants.Write:output_type -> kith.v1.WriteAnswerResponse
+	67, // 81: kith.v1.Assistants.Abort:output_type -> kith.v1.AbortAnswerResponse
+	69, // 82: kith.v1.Assistants.ForgetPage:output_type -> kith.v1.ForgetAnswersResponse
+	71, // 83: kith.v1.Assistants.RetryStalled:output_type -> kith.v1.RetryStalledResponse
+	58, // [58:84] is the sub-list for method output_type
+	32, // [32:58] is the sub-list for method input_type
 	32, // [32:32] is the sub-list for extension type_name
 	32, // [32:32] is the sub-list for extension extendee
 	0,  // [0:32] is the sub-list for field type_name
@@ -4901,7 +4990,7 @@ func file_actors_feature_assistants_assistants_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_assistants_assistants_proto_rawDesc), len(file_actors_feature_assistants_assistants_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   68,
+			NumMessages:   70,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

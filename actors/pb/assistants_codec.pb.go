@@ -139,6 +139,24 @@ func (m *AnswerSource) MarshalToSizedBufferVT(b []byte) (int, error) { return Pr
 func (m *AnswerSource) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
 func (m *AnswerSource) CloneVT() *AnswerSource                       { return ProtoClone(m).(*AnswerSource) }
 
+func (m *CheckGrantRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *CheckGrantRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *CheckGrantRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *CheckGrantRequest) UnmarshalVT(b []byte) error  { return ProtoMerge(m, b) }
+func (m *CheckGrantRequest) CloneVT() *CheckGrantRequest { return ProtoClone(m).(*CheckGrantRequest) }
+
+func (m *CheckGrantResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *CheckGrantResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *CheckGrantResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *CheckGrantResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *CheckGrantResponse) CloneVT() *CheckGrantResponse {
+	return ProtoClone(m).(*CheckGrantResponse)
+}
+
 func (m *GrantRequest) SizeVT() int                                  { return ProtoSize(m) }
 func (m *GrantRequest) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
 func (m *GrantRequest) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }

@@ -5474,7 +5474,7 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\vadded_until\x18\x02 \x01(\x03R\n" +
 	"addedUntil:;\x9a\xb5\x187\b6\x1a-to limit how often you can be added to groups0\x01@\x01X\x01J\x04\b\x01\x10\x02\"\x84\x01\n" +
 	"\x12ChannelInviteQuota\x12!\n" +
-	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil:K\x9a\xb5\x18G\b7\x1a=to limit how many people a channel’s subscribers can invite0\x03@\x01X\x012\x93.\n" +
+	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil:K\x9a\xb5\x18G\b7\x1a=to limit how many people a channel’s subscribers can invite0\x03@\x01X\x012\xa9.\n" +
 	"\x06Groups\x12R\n" +
 	"\x06Create\x12\x1b.kith.v1.CreateGroupRequest\x1a\x1c.kith.v1.CreateGroupResponse\"\r\x8a\xb5\x18\t\b\x02\x18\x01@\x01\x98\x02\x01\x12P\n" +
 	"\x04List\x12\x1a.kith.v1.ListGroupsRequest\x1a\x1b.kith.v1.ListGroupsResponse\"\x0f\x8a\xb5\x18\b\b\x04(\x01@\x01p\x05\x90\x02\x01\x12Z\n" +
@@ -5498,8 +5498,8 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\x06Change\x12\x1b.kith.v1.ChangeGroupRequest\x1a\x1c.kith.v1.ChangeGroupResponse\" \x8a\xb5\x18\x1c\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x98\x02\x02\x12\x7f\n" +
 	"\vSetUsername\x12 .kith.v1.SetGroupUsernameRequest\x1a!.kith.v1.SetGroupUsernameResponse\"+\x8a\xb5\x18'\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x9a\x01\busername\x98\x02\x02\x12a\n" +
 	"\fUsernameLost\x12!.kith.v1.GroupUsernameLostRequest\x1a\".kith.v1.GroupUsernameLostResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x02(\x01@\x01\x12^\n" +
-	"\bDissolve\x12\x18.kith.v1.DissolveRequest\x1a\x19.kith.v1.DissolveResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x12o\n" +
+	"\x8a\xb5\x18\x06\b\x02(\x01@\x01\x12t\n" +
+	"\bDissolve\x12\x18.kith.v1.DissolveRequest\x1a\x19.kith.v1.DissolveResponse\"3\x8a\xb5\x18/\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\xd2\x01\x13conversation.delete\x12o\n" +
 	"\n" +
 	"GetMembers\x12\x1f.kith.v1.GetGroupMembersRequest\x1a .kith.v1.GetGroupMembersResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12n\n" +
 	"\n" +

@@ -895,6 +895,66 @@ func (x *LinkLegalCaseRequest) GetClosed() bool {
 	return false
 }
 
+type SetDisclosureNoticeRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	CaseId        uint64                 `protobuf:"varint,1,opt,name=case_id,json=caseId,proto3" json:"case_id,omitempty"`
+	ApprovedAt    int64                  `protobuf:"varint,2,opt,name=approved_at,json=approvedAt,proto3" json:"approved_at,omitempty"` // Unix milliseconds.
+	SendAt        int64                  `protobuf:"varint,3,opt,name=send_at,json=sendAt,proto3" json:"send_at,omitempty"`             // Unix milliseconds. Zero cancels a pending notice.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetDisclosureNoticeRequest) Reset() {
+	*x = SetDisclosureNoticeRequest{}
+	mi := &file_actors_feature_rights_holds_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetDisclosureNoticeRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetDisclosureNoticeRequest) ProtoMessage() {}
+
+func (x *SetDisclosureNoticeRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_rights_holds_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetDisclosureNoticeRequest.ProtoReflect.Descriptor instead.
+func (*SetDisclosureNoticeRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_rights_holds_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *SetDisclosureNoticeRequest) GetCaseId() uint64 {
+	if x != nil {
+		return x.CaseId
+	}
+	return 0
+}
+
+func (x *SetDisclosureNoticeRequest) GetApprovedAt() int64 {
+	if x != nil {
+		return x.ApprovedAt
+	}
+	return 0
+}
+
+func (x *SetDisclosureNoticeRequest) GetSendAt() int64 {
+	if x != nil {
+		return x.SendAt
+	}
+	return 0
+}
+
 type HoldsResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -903,7 +963,7 @@ type HoldsResponse struct {
 
 func (x *HoldsResponse) Reset() {
 	*x = HoldsResponse{}
-	mi := &file_actors_feature_rights_holds_proto_msgTypes[15]
+	mi := &file_actors_feature_rights_holds_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -915,7 +975,7 @@ func (x *HoldsResponse) String() string {
 func (*HoldsResponse) ProtoMessage() {}
 
 func (x *HoldsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rights_holds_proto_msgTypes[15]
+	mi := &file_actors_feature_rights_holds_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -928,7 +988,7 @@ func (x *HoldsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldsResponse.ProtoReflect.Descriptor instead.
 func (*HoldsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rights_holds_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_rights_holds_proto_rawDescGZIP(), []int{16}
 }
 
 // DataCopyRequested makes the server write a case's pending copies. It is never sent to clients.
@@ -940,7 +1000,7 @@ type DataCopyRequested struct {
 
 func (x *DataCopyRequested) Reset() {
 	*x = DataCopyRequested{}
-	mi := &file_actors_feature_rights_holds_proto_msgTypes[16]
+	mi := &file_actors_feature_rights_holds_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -952,7 +1012,7 @@ func (x *DataCopyRequested) String() string {
 func (*DataCopyRequested) ProtoMessage() {}
 
 func (x *DataCopyRequested) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rights_holds_proto_msgTypes[16]
+	mi := &file_actors_feature_rights_holds_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -965,7 +1025,7 @@ func (x *DataCopyRequested) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataCopyRequested.ProtoReflect.Descriptor instead.
 func (*DataCopyRequested) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rights_holds_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_rights_holds_proto_rawDescGZIP(), []int{17}
 }
 
 // A DataCopyPart refers to the object that stores one range of a copy's ZIP file.
@@ -982,7 +1042,7 @@ type DataCopyPart struct {
 
 func (x *DataCopyPart) Reset() {
 	*x = DataCopyPart{}
-	mi := &file_actors_feature_rights_holds_proto_msgTypes[17]
+	mi := &file_actors_feature_rights_holds_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -994,7 +1054,7 @@ func (x *DataCopyPart) String() string {
 func (*DataCopyPart) ProtoMessage() {}
 
 func (x *DataCopyPart) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rights_holds_proto_msgTypes[17]
+	mi := &file_actors_feature_rights_holds_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1007,7 +1067,7 @@ func (x *DataCopyPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataCopyPart.ProtoReflect.Descriptor instead.
 func (*DataCopyPart) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rights_holds_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_rights_holds_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *DataCopyPart) GetObject() string {
@@ -1054,7 +1114,7 @@ type LegalCaseLink struct {
 
 func (x *LegalCaseLink) Reset() {
 	*x = LegalCaseLink{}
-	mi := &file_actors_feature_rights_holds_proto_msgTypes[18]
+	mi := &file_actors_feature_rights_holds_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1066,7 +1126,7 @@ func (x *LegalCaseLink) String() string {
 func (*LegalCaseLink) ProtoMessage() {}
 
 func (x *LegalCaseLink) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_rights_holds_proto_msgTypes[18]
+	mi := &file_actors_feature_rights_holds_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1079,7 +1139,7 @@ func (x *LegalCaseLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LegalCaseLink.ProtoReflect.Descriptor instead.
 func (*LegalCaseLink) Descriptor() ([]byte, []int) {
-	return file_actors_feature_rights_holds_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_rights_holds_proto_rawDescGZIP(), []int{19}
 }
 
 var File_actors_feature_rights_holds_proto protoreflect.FileDescriptor
@@ -1143,7 +1203,12 @@ const file_actors_feature_rights_holds_proto_rawDesc = "" +
 	"\apending\x18\x01 \x01(\bR\apending\"G\n" +
 	"\x14LinkLegalCaseRequest\x12\x17\n" +
 	"\acase_id\x18\x01 \x01(\x04R\x06caseId\x12\x16\n" +
-	"\x06closed\x18\x02 \x01(\bR\x06closed\"\x0f\n" +
+	"\x06closed\x18\x02 \x01(\bR\x06closed\"o\n" +
+	"\x1aSetDisclosureNoticeRequest\x12\x17\n" +
+	"\acase_id\x18\x01 \x01(\x04R\x06caseId\x12\x1f\n" +
+	"\vapproved_at\x18\x02 \x01(\x03R\n" +
+	"approvedAt\x12\x17\n" +
+	"\asend_at\x18\x03 \x01(\x03R\x06sendAt\"\x0f\n" +
 	"\rHoldsResponse\" \n" +
 	"\x11DataCopyRequested:\v\x92\xb5\x18\a\b\xc1\b\x10\x02\x18\x01\"\x9f\x02\n" +
 	"\fDataCopyPart\x12\x16\n" +
@@ -1152,7 +1217,7 @@ const file_actors_feature_rights_holds_proto_rawDesc = "" +
 	"\x06sha256\x18\x03 \x01(\fR\x06sha256\x12\x15\n" +
 	"\x03key\x18\x04 \x01(\fB\x03\x80\x01\x01R\x03key\x12'\n" +
 	"\x0freserved_object\x18\x05 \x01(\tR\x0ereservedObject:\x88\x01\x9a\xb5\x18\x83\x01\b\xc1\a\x1a]to keep a copy of data for a legal order or a written request, even if the account is deleted0\x03@\x01J\x03\x06\a\aR\x04copyR\aattemptR\x05indexX\x01\"W\n" +
-	"\rLegalCaseLink:F\x9a\xb5\x18B\b\xc2\a\x1a0to locate your data in other parts of the server0\x01@\x01J\x01\x06R\x02idX\x012\xb4\x06\n" +
+	"\rLegalCaseLink:F\x9a\xb5\x18B\b\xc2\a\x1a0to locate your data in other parts of the server0\x01@\x01J\x01\x06R\x02idX\x012\x8c\a\n" +
 	"\x05Holds\x12]\n" +
 	"\x05Start\x12\x1d.kith.v1.StartDataCopyRequest\x1a\x1e.kith.v1.StartDataCopyResponse\"\x15\x8a\xb5\x18\x11\b\a\x12\acase_id(\x010\x01@\x01\x12f\n" +
 	"\bSavePart\x12 .kith.v1.SaveDataCopyPartRequest\x1a!.kith.v1.SaveDataCopyPartResponse\"\x15\x8a\xb5\x18\x11\b\a\x12\acase_id(\x010\x01@\x01\x12W\n" +
@@ -1161,7 +1226,8 @@ const file_actors_feature_rights_holds_proto_rawDesc = "" +
 	"\x06Expire\x12 .kith.v1.ExpireDataCopiesRequest\x1a\x16.kith.v1.HoldsResponse\"\f\x8a\xb5\x18\b\b\a(\x010\x01@\x01\x12P\n" +
 	"\aDiscard\x12\x1f.kith.v1.DiscardDataCopyRequest\x1a\x16.kith.v1.HoldsResponse\"\f\x8a\xb5\x18\b\b\a(\x010\x01@\x01\x12f\n" +
 	"\bDownload\x12 .kith.v1.DownloadDataCopyRequest\x1a!.kith.v1.DownloadDataCopyResponse\"\x15\x8a\xb5\x18\x11\b\a\x12\acase_id(\x010\x01@\x01\x12d\n" +
-	"\aPending\x12\x1f.kith.v1.DataCopyPendingRequest\x1a .kith.v1.DataCopyPendingResponse\"\x16\x8a\xb5\x18\x0f\b\a\x12\acase_id(\x01@\x01\x90\x02\x01\x12K\n" +
+	"\aPending\x12\x1f.kith.v1.DataCopyPendingRequest\x1a .kith.v1.DataCopyPendingResponse\"\x16\x8a\xb5\x18\x0f\b\a\x12\acase_id(\x01@\x01\x90\x02\x01\x12V\n" +
+	"\tSetNotice\x12#.kith.v1.SetDisclosureNoticeRequest\x1a\x16.kith.v1.HoldsResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12K\n" +
 	"\x04Link\x12\x1d.kith.v1.LinkLegalCaseRequest\x1a\x16.kith.v1.HoldsResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01B\xc0\x04\xaa\xb6\x18\xe6\x02\n" +
 	"]to keep a copy of data for a legal order or a written request, even if the account is deleted\x1a\xba\x01чтобы хранить копию данных по законному требованию или письменному запросу, даже если аккаунт удалён\"H依法律命令或书面请求保存数据副本，即使账号已注销\xaa\xb6\x18\xc0\x01\n" +
 	"0This copy is limited to selected chats or dates.\x1a]Эта копия ограничена выбранными чатами или датами.\"-此副本仅包含选定的聊天或日期。Z\x0ekith/actors/pbb\x06proto3"
@@ -1179,35 +1245,36 @@ func file_actors_feature_rights_holds_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_feature_rights_holds_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_actors_feature_rights_holds_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
+var file_actors_feature_rights_holds_proto_msgTypes = make([]protoimpl.MessageInfo, 20)
 var file_actors_feature_rights_holds_proto_goTypes = []any{
-	(DataCopy_State)(0),              // 0: kith.v1.DataCopy.State
-	(*HoldScope)(nil),                // 1: kith.v1.HoldScope
-	(*DataCopy)(nil),                 // 2: kith.v1.DataCopy
-	(*StartDataCopyRequest)(nil),     // 3: kith.v1.StartDataCopyRequest
-	(*StartDataCopyResponse)(nil),    // 4: kith.v1.StartDataCopyResponse
-	(*SaveDataCopyPartRequest)(nil),  // 5: kith.v1.SaveDataCopyPartRequest
-	(*SaveDataCopyPartResponse)(nil), // 6: kith.v1.SaveDataCopyPartResponse
-	(*FinishDataCopyRequest)(nil),    // 7: kith.v1.FinishDataCopyRequest
-	(*RetryDataCopyRequest)(nil),     // 8: kith.v1.RetryDataCopyRequest
-	(*ExpireDataCopiesRequest)(nil),  // 9: kith.v1.ExpireDataCopiesRequest
-	(*DiscardDataCopyRequest)(nil),   // 10: kith.v1.DiscardDataCopyRequest
-	(*DownloadDataCopyRequest)(nil),  // 11: kith.v1.DownloadDataCopyRequest
-	(*DownloadDataCopyResponse)(nil), // 12: kith.v1.DownloadDataCopyResponse
-	(*DataCopyPendingRequest)(nil),   // 13: kith.v1.DataCopyPendingRequest
-	(*DataCopyPendingResponse)(nil),  // 14: kith.v1.DataCopyPendingResponse
-	(*LinkLegalCaseRequest)(nil),     // 15: kith.v1.LinkLegalCaseRequest
-	(*HoldsResponse)(nil),            // 16: kith.v1.HoldsResponse
-	(*DataCopyRequested)(nil),        // 17: kith.v1.DataCopyRequested
-	(*DataCopyPart)(nil),             // 18: kith.v1.DataCopyPart
-	(*LegalCaseLink)(nil),            // 19: kith.v1.LegalCaseLink
+	(DataCopy_State)(0),                // 0: kith.v1.DataCopy.State
+	(*HoldScope)(nil),                  // 1: kith.v1.HoldScope
+	(*DataCopy)(nil),                   // 2: kith.v1.DataCopy
+	(*StartDataCopyRequest)(nil),       // 3: kith.v1.StartDataCopyRequest
+	(*StartDataCopyResponse)(nil),      // 4: kith.v1.StartDataCopyResponse
+	(*SaveDataCopyPartRequest)(nil),    // 5: kith.v1.SaveDataCopyPartRequest
+	(*SaveDataCopyPartResponse)(nil),   // 6: kith.v1.SaveDataCopyPartResponse
+	(*FinishDataCopyRequest)(nil),      // 7: kith.v1.FinishDataCopyRequest
+	(*RetryDataCopyRequest)(nil),       // 8: kith.v1.RetryDataCopyRequest
+	(*ExpireDataCopiesRequest)(nil),    // 9: kith.v1.ExpireDataCopiesRequest
+	(*DiscardDataCopyRequest)(nil),     // 10: kith.v1.DiscardDataCopyRequest
+	(*DownloadDataCopyRequest)(nil),    // 11: kith.v1.DownloadDataCopyRequest
+	(*DownloadDataCopyResponse)(nil),   // 12: kith.v1.DownloadDataCopyResponse
+	(*DataCopyPendingRequest)(nil),     // 13: kith.v1.DataCopyPendingRequest
+	(*DataCopyPendingResponse)(nil),    // 14: kith.v1.DataCopyPendingResponse
+	(*LinkLegalCaseRequest)(nil),       // 15: kith.v1.LinkLegalCaseRequest
+	(*SetDisclosureNoticeRequest)(nil), // 16: kith.v1.SetDisclosureNoticeRequest
+	(*HoldsResponse)(nil),              // 17: kith.v1.HoldsResponse
+	(*DataCopyRequested)(nil),          // 18: kith.v1.DataCopyRequested
+	(*DataCopyPart)(nil),               // 19: kith.v1.DataCopyPart
+	(*LegalCaseLink)(nil),              // 20: kith.v1.LegalCaseLink
 }
 var file_actors_feature_rights_holds_proto_depIdxs = []int32{
 	0,  // 0: kith.v1.DataCopy.state:type_name -> kith.v1.DataCopy.State
 	1,  // 1: kith.v1.DataCopy.scope:type_name -> kith.v1.HoldScope
 	2,  // 2: kith.v1.StartDataCopyResponse.copy:type_name -> kith.v1.DataCopy
-	18, // 3: kith.v1.SaveDataCopyPartRequest.part:type_name -> kith.v1.DataCopyPart
-	18, // 4: kith.v1.DownloadDataCopyResponse.parts:type_name -> kith.v1.DataCopyPart
+	19, // 3: kith.v1.SaveDataCopyPartRequest.part:type_name -> kith.v1.DataCopyPart
+	19, // 4: kith.v1.DownloadDataCopyResponse.parts:type_name -> kith.v1.DataCopyPart
 	3,  // 5: kith.v1.Holds.Start:input_type -> kith.v1.StartDataCopyRequest
 	5,  // 6: kith.v1.Holds.SavePart:input_type -> kith.v1.SaveDataCopyPartRequest
 	7,  // 7: kith.v1.Holds.Finish:input_type -> kith.v1.FinishDataCopyRequest
@@ -1216,18 +1283,20 @@ var file_actors_feature_rights_holds_proto_depIdxs = []int32{
 	10, // 10: kith.v1.Holds.Discard:input_type -> kith.v1.DiscardDataCopyRequest
 	11, // 11: kith.v1.Holds.Download:input_type -> kith.v1.DownloadDataCopyRequest
 	13, // 12: kith.v1.Holds.Pending:input_type -> kith.v1.DataCopyPendingRequest
-	15, // 13: kith.v1.Holds.Link:input_type -> kith.v1.LinkLegalCaseRequest
-	4,  // 14: kith.v1.Holds.Start:output_type -> kith.v1.StartDataCopyResponse
-	6,  // 15: kith.v1.Holds.SavePart:output_type -> kith.v1.SaveDataCopyPartResponse
-	16, // 16: kith.v1.Holds.Finish:output_type -> kith.v1.HoldsResponse
-	16, // 17: kith.v1.Holds.Retry:output_type -> kith.v1.HoldsResponse
-	16, // 18: kith.v1.Holds.Expire:output_type -> kith.v1.HoldsResponse
-	16, // 19: kith.v1.Holds.Discard:output_type -> kith.v1.HoldsResponse
-	12, // 20: kith.v1.Holds.Download:output_type -> kith.v1.DownloadDataCopyResponse
-	14, // 21: kith.v1.Holds.Pending:output_type -> kith.v1.DataCopyPendingResponse
-	16, // 22: kith.v1.Holds.Link:output_type -> kith.v1.HoldsResponse
-	14, // [14:23] is the sub-list for method output_type
-	5,  // [5:14] is the sub-list for method input_type
+	16, // 13: kith.v1.Holds.SetNotice:input_type -> kith.v1.SetDisclosureNoticeRequest
+	15, // 14: kith.v1.Holds.Link:input_type -> kith.v1.LinkLegalCaseRequest
+	4,  // 15: kith.v1.Holds.Start:output_type -> kith.v1.StartDataCopyResponse
+	6,  // 16: kith.v1.Holds.SavePart:output_type -> kith.v1.SaveDataCopyPartResponse
+	17, // 17: kith.v1.Holds.Finish:output_type -> kith.v1.HoldsResponse
+	17, // 18: kith.v1.Holds.Retry:output_type -> kith.v1.HoldsResponse
+	17, // 19: kith.v1.Holds.Expire:output_type -> kith.v1.HoldsResponse
+	17, // 20: kith.v1.Holds.Discard:output_type -> kith.v1.HoldsResponse
+	12, // 21: kith.v1.Holds.Download:output_type -> kith.v1.DownloadDataCopyResponse
+	14, // 22: kith.v1.Holds.Pending:output_type -> kith.v1.DataCopyPendingResponse
+	17, // 23: kith.v1.Holds.SetNotice:output_type -> kith.v1.HoldsResponse
+	17, // 24: kith.v1.Holds.Link:output_type -> kith.v1.HoldsResponse
+	15, // [15:25] is the sub-list for method output_type
+	5,  // [5:15] is the sub-list for method input_type
 	5,  // [5:5] is the sub-list for extension type_name
 	5,  // [5:5] is the sub-list for extension extendee
 	0,  // [0:5] is the sub-list for field type_name
@@ -1245,7 +1314,7 @@ func file_actors_feature_rights_holds_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_rights_holds_proto_rawDesc), len(file_actors_feature_rights_holds_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   19,
+			NumMessages:   20,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -145,6 +145,16 @@ func (m *LinkLegalCaseRequest) CloneVT() *LinkLegalCaseRequest {
 	return ProtoClone(m).(*LinkLegalCaseRequest)
 }
 
+func (m *SetDisclosureNoticeRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *SetDisclosureNoticeRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *SetDisclosureNoticeRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *SetDisclosureNoticeRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *SetDisclosureNoticeRequest) CloneVT() *SetDisclosureNoticeRequest {
+	return ProtoClone(m).(*SetDisclosureNoticeRequest)
+}
+
 func (m *HoldsResponse) SizeVT() int                                  { return ProtoSize(m) }
 func (m *HoldsResponse) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
 func (m *HoldsResponse) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }

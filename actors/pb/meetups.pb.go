@@ -4179,12 +4179,11 @@ const file_actors_feature_meetups_meetups_proto_rawDesc = "" +
 	"\aAbandon\x12\x1d.kith.v1.AbandonMeetupRequest\x1a\x1e.kith.v1.AbandonMeetupResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12_\n" +
 	"\n" +
 	"ApplyBlock\x12 .kith.v1.ApplyMeetupBlockRequest\x1a!.kith.v1.ApplyMeetupBlockResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12S\n" +
-	"\bDropPage\x12\x1b.kith.v1.DropMeetupsRequest\x1a\x1c.kith.v1.DropMeetupsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x012\xb9\x03\n" +
-	"\tCalendars\x12O\n" +
-	"\x04Open\x12\x1c.kith.v1.OpenCalendarRequest\x1a\x1d.kith.v1.OpenCalendarResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x01@\x01x\x06\x12T\n" +
-	"\x04List\x12\x1d.kith.v1.ListCalendarsRequest\x1a\x1e.kith.v1.ListCalendarsResponse\"\r\x8a\xb5\x18\x06\b\x01@\x01x\x06\x90\x02\x01\x12T\n" +
-	"\x05Close\x12\x1d.kith.v1.CloseCalendarRequest\x1a\x1e.kith.v1.CloseCalendarResponse\"\f\x8a\xb5\x18\b\b\x010\x01@\x01P\x01\x12[\n" +
+	"\bDropPage\x12\x1b.kith.v1.DropMeetupsRequest\x1a\x1c.kith.v1.DropMeetupsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x012\xbf\x03\n" +
+	"\tCalendars\x12R\n" +
+	"\x04Open\x12\x1c.kith.v1.OpenCalendarRequest\x1a\x1d.kith.v1.OpenCalendarResponse\"\r\x8a\xb5\x18\t\b\x01@\x01x\x06\xc8\x01\x01\x12T\n" +
+	"\x04List\x12\x1d.kith.v1.ListCalendarsRequest\x1a\x1e.kith.v1.ListCalendarsResponse\"\r\x8a\xb5\x18\x06\b\x01@\x01x\x06\x90\x02\x01\x12W\n" +
+	"\x05Close\x12\x1d.kith.v1.CloseCalendarRequest\x1a\x1e.kith.v1.CloseCalendarResponse\"\x0f\x8a\xb5\x18\v\b\x010\x01@\x01P\x01\xc8\x01\x01\x12[\n" +
 	"\x05Owner\x12\x1d.kith.v1.CalendarOwnerRequest\x1a\x1e.kith.v1.CalendarOwnerResponse\"\x13\x8a\xb5\x18\f\b\x01\x12\x04user(\x01@\x01\x90\x02\x01\x12R\n" +
 	"\x04Read\x12\x1c.kith.v1.ReadCalendarRequest\x1a\x1d.kith.v1.ReadCalendarResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 

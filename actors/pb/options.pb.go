@@ -580,7 +580,12 @@ type Op struct {
 	PerUser bool `protobuf:"varint,23,opt,name=per_user,json=perUser,proto3" json:"per_user,omitempty"`
 	// Nobody waits for the command's effect, so it may wait a few milliseconds to share another command's
 	// commit. Its reply still follows the fsync.
-	Deferrable    bool       `protobuf:"varint,24,opt,name=deferrable,proto3" json:"deferrable,omitempty"`
+	Deferrable bool `protobuf:"varint,24,opt,name=deferrable,proto3" json:"deferrable,omitempty"`
+	// The command changes a setting of the caller's account. The user's security log records it.
+	Setting bool `protobuf:"varint,25,opt,name=setting,proto3" json:"setting,omitempty"`
+	// The action, such as "user.suspend", that the audit log records when a server key calls the command as the
+	// tenant. Set it on enforcement that no case or admin log records.
+	Audit         string     `protobuf:"bytes,26,opt,name=audit,proto3" json:"audit,omitempty"`
 	Limited       Op_Limited `protobuf:"varint,35,opt,name=limited,proto3,enum=kith.v1.Op_Limited" json:"limited,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -782,6 +787,20 @@ func (x *Op) GetDeferrable() bool {
 		return x.Deferrable
 	}
 	return false
+}
+
+func (x *Op) GetSetting() bool {
+	if x != nil {
+		return x.Setting
+	}
+	return false
+}
+
+func (x *Op) GetAudit() string {
+	if x != nil {
+		return x.Audit
+	}
+	return ""
 }
 
 func (x *Op) GetLimited() Op_Limited {
@@ -1266,7 +1285,7 @@ var File_actors_pb_options_proto protoreflect.FileDescriptor
 
 const file_actors_pb_options_proto_rawDesc = "" +
 	"\n" +
-	"\x17actors/pb/options.proto\x12\akith.v1\x1a google/protobuf/descriptor.proto\"\x87\a\n" +
+	"\x17actors/pb/options.proto\x12\akith.v1\x1a google/protobuf/descriptor.proto\"\xb7\a\n" +
 	"\x02Op\x12\x1d\n" +
 	"\x02on\x18\x01 \x01(\x0e2\r.kith.v1.KindR\x02on\x12\x0e\n" +
 	"\x02to\x18\x02 \x01(\tR\x02to\x12\x18\n" +
@@ -1294,7 +1313,9 @@ const file_actors_pb_options_proto_rawDesc = "" +
 	"\bper_user\x18\x17 \x01(\bR\aperUser\x12\x1e\n" +
 	"\n" +
 	"deferrable\x18\x18 \x01(\bR\n" +
-	"deferrable\x12-\n" +
+	"deferrable\x12\x18\n" +
+	"\asetting\x18\x19 \x01(\bR\asetting\x12\x14\n" +
+	"\x05audit\x18\x1a \x01(\tR\x05audit\x12-\n" +
 	"\alimited\x18# \x01(\x0e2\x13.kith.v1.Op.LimitedR\alimited\">\n" +
 	"\aLimited\x12\x17\n" +
 	"\x13LIMITED_UNSPECIFIED\x10\x00\x12\b\n" +

@@ -1196,20 +1196,16 @@ const file_actors_feature_privacy_privacy_proto_rawDesc = "" +
 	"\rPersonBlocked\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId:\v\x92\xb5\x18\a\b\xe1\x01\x10\x02\x18\x01\"7\n" +
 	"\x0fPersonUnblocked\x12\x17\n" +
-	"\auser_id\x18\x01 \x01(\tR\x06userId:\v\x92\xb5\x18\a\b\xe2\x01\x10\x02\x18\x012\xa5\x05\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId:\v\x92\xb5\x18\a\b\xe2\x01\x10\x02\x18\x012\xb1\x05\n" +
 	"\aPrivacy\x12K\n" +
-	"\x03Get\x12\x1a.kith.v1.GetPrivacyRequest\x1a\x1b.kith.v1.GetPrivacyResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12J\n" +
-	"\x03Set\x12\x1a.kith.v1.SetPrivacyRequest\x1a\x1b.kith.v1.SetPrivacyResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x010\x01@\x01\x12e\n" +
-	"\fSetException\x12#.kith.v1.SetPrivacyExceptionRequest\x1a$.kith.v1.SetPrivacyExceptionResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x010\x01@\x01\x12`\n" +
+	"\x03Get\x12\x1a.kith.v1.GetPrivacyRequest\x1a\x1b.kith.v1.GetPrivacyResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12M\n" +
+	"\x03Set\x12\x1a.kith.v1.SetPrivacyRequest\x1a\x1b.kith.v1.SetPrivacyResponse\"\r\x8a\xb5\x18\t\b\x010\x01@\x01\xc8\x01\x01\x12h\n" +
+	"\fSetException\x12#.kith.v1.SetPrivacyExceptionRequest\x1a$.kith.v1.SetPrivacyExceptionResponse\"\r\x8a\xb5\x18\t\b\x010\x01@\x01\xc8\x01\x01\x12`\n" +
 	"\n" +
 	"Exceptions\x12!.kith.v1.PrivacyExceptionsRequest\x1a\".kith.v1.PrivacyExceptionsResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12W\n" +
-	"\aExplain\x12\x1e.kith.v1.ExplainPrivacyRequest\x1a\x1f.kith.v1.ExplainPrivacyResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12B\n" +
-	"\x05Block\x12\x15.kith.v1.BlockRequest\x1a\x16.kith.v1.BlockResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x010\x01@\x01\x12H\n" +
-	"\aUnblock\x12\x17.kith.v1.UnblockRequest\x1a\x18.kith.v1.UnblockResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x010\x01@\x01\x12Q\n" +
+	"\aExplain\x12\x1e.kith.v1.ExplainPrivacyRequest\x1a\x1f.kith.v1.ExplainPrivacyResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12E\n" +
+	"\x05Block\x12\x15.kith.v1.BlockRequest\x1a\x16.kith.v1.BlockResponse\"\r\x8a\xb5\x18\t\b\x010\x01@\x01\xc8\x01\x01\x12K\n" +
+	"\aUnblock\x12\x17.kith.v1.UnblockRequest\x1a\x18.kith.v1.UnblockResponse\"\r\x8a\xb5\x18\t\b\x010\x01@\x01\xc8\x01\x01\x12Q\n" +
 	"\aBlocked\x12\x1b.kith.v1.ListBlockedRequest\x1a\x1c.kith.v1.ListBlockedResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (

@@ -197,6 +197,7 @@ const (
 	PushNotice_DELETION                   PushNotice_SecurityAlert = 7
 	PushNotice_PUSH_OFF                   PushNotice_SecurityAlert = 8
 	PushNotice_NOTICE                     PushNotice_SecurityAlert = 55
+	PushNotice_INACTIVITY                 PushNotice_SecurityAlert = 56 // The account will be deleted unless it is used.
 	PushNotice_ACCOUNT_STATUS             PushNotice_SecurityAlert = 35 // A sanction was imposed or lifted.
 	PushNotice_CASE_UPDATE                PushNotice_SecurityAlert = 36 // A case has a reply or a decision.
 )
@@ -215,6 +216,7 @@ var (
 		7:  "DELETION",
 		8:  "PUSH_OFF",
 		55: "NOTICE",
+		56: "INACTIVITY",
 		35: "ACCOUNT_STATUS",
 		36: "CASE_UPDATE",
 	}
@@ -230,6 +232,7 @@ var (
 		"DELETION":                   7,
 		"PUSH_OFF":                   8,
 		"NOTICE":                     55,
+		"INACTIVITY":                 56,
 		"ACCOUNT_STATUS":             35,
 		"CASE_UPDATE":                36,
 	}
@@ -3819,7 +3822,7 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"\n" +
 	"not_before\x18\x05 \x01(\x03R\tnotBefore\x12\x17\n" +
 	"\aends_at\x18\x06 \x01(\x03R\x06endsAt\x12\x1a\n" +
-	"\brefusals\x18\a \x01(\rR\brefusals:o\x9a\xb5\x18k\b\x9d\x03\x1aLto send each notification only once and dismiss it when it no longer applies0\x01@\x01J\x01\bR\x06deviceX\x01r\aends_at\"\xae\x06\n" +
+	"\brefusals\x18\a \x01(\rR\brefusals:o\x9a\xb5\x18k\b\x9d\x03\x1aLto send each notification only once and dismiss it when it no longer applies0\x01@\x01J\x01\bR\x06deviceX\x01r\aends_at\"\xbe\x06\n" +
 	"\n" +
 	"PushNotice\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
@@ -3841,7 +3844,7 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"\apreview\x18\x0f \x01(\x0e2\x1d.kith.v1.PushSettings.PreviewR\apreview\x127\n" +
 	"\x05alert\x18\x10 \x01(\x0e2!.kith.v1.PushNotice.SecurityAlertR\x05alert\x122\n" +
 	"\x06person\x18\x11 \x01(\x0e2\x1a.kith.v1.PersonNotice.KindR\x06person\x12%\n" +
-	"\x04ring\x18\x12 \x01(\v2\x11.kith.v1.PushRingR\x04ring\"\xde\x01\n" +
+	"\x04ring\x18\x12 \x01(\v2\x11.kith.v1.PushRingR\x04ring\"\xee\x01\n" +
 	"\rSecurityAlert\x12\x1e\n" +
 	"\x1aSECURITY_ALERT_UNSPECIFIED\x10\x00\x12\t\n" +
 	"\x05STAFF\x10\x1e\x12\v\n" +
@@ -3855,7 +3858,9 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"\bDELETION\x10\a\x12\f\n" +
 	"\bPUSH_OFF\x10\b\x12\n" +
 	"\n" +
-	"\x06NOTICE\x107\x12\x12\n" +
+	"\x06NOTICE\x107\x12\x0e\n" +
+	"\n" +
+	"INACTIVITY\x108\x12\x12\n" +
 	"\x0eACCOUNT_STATUS\x10#\x12\x0f\n" +
 	"\vCASE_UPDATE\x10$\"t\n" +
 	"\bPushRing\x12\x17\n" +
@@ -3866,15 +3871,14 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"\banswered\x18\x04 \x01(\bR\banswered\"\xb1\x01\n" +
 	"\rPushRetracted\x12\x18\n" +
 	"\amembers\x18\x01 \x03(\rR\amembers\x12\x17\n" +
-	"\aends_at\x18\x02 \x01(\x03R\x06endsAt:m\x9a\xb5\x18i\b\x9e\x03\x1aLto send each notification only once and dismiss it when it no longer applies0\x03@\x01X\x01j\amembersr\aends_at2\xcc\r\n" +
+	"\aends_at\x18\x02 \x01(\x03R\x06endsAt:m\x9a\xb5\x18i\b\x9e\x03\x1aLto send each notification only once and dismiss it when it no longer applies0\x03@\x01X\x01j\amembersr\aends_at2\xcf\r\n" +
 	"\x04Push\x12E\n" +
 	"\x03Get\x12\x17.kith.v1.GetPushRequest\x1a\x18.kith.v1.GetPushResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12S\n" +
 	"\bRegister\x12\x1c.kith.v1.RegisterPushRequest\x1a\x1d.kith.v1.RegisterPushResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01@\x01x\x03\x12[\n" +
 	"\n" +
-	"Unregister\x12\x1e.kith.v1.UnregisterPushRequest\x1a\x1f.kith.v1.UnregisterPushResponse\"\f\x8a\xb5\x18\b\b\x010\x01@\x01P\x01\x12\\\n" +
-	"\vSetSettings\x12\x1f.kith.v1.SetPushSettingsRequest\x1a .kith.v1.SetPushSettingsResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x010\x01@\x01\x12]\n" +
+	"Unregister\x12\x1e.kith.v1.UnregisterPushRequest\x1a\x1f.kith.v1.UnregisterPushResponse\"\f\x8a\xb5\x18\b\b\x010\x01@\x01P\x01\x12_\n" +
+	"\vSetSettings\x12\x1f.kith.v1.SetPushSettingsRequest\x1a .kith.v1.SetPushSettingsResponse\"\r\x8a\xb5\x18\t\b\x010\x01@\x01\xc8\x01\x01\x12]\n" +
 	"\rSetForeground\x12\x1d.kith.v1.SetForegroundRequest\x1a\x1e.kith.v1.SetForegroundResponse\"\r\x8a\xb5\x18\t\b\x010\x01@\x01\x88\x01\x01\x12f\n" +
 	"\fSetNotifyAll\x12\x1c.kith.v1.SetNotifyAllRequest\x1a\x1d.kith.v1.SetNotifyAllResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12i\n" +
 	"\fGetNotifyAll\x12\x1c.kith.v1.GetNotifyAllRequest\x1a\x1d.kith.v1.GetNotifyAllResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12[\n" +

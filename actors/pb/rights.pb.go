@@ -796,12 +796,11 @@ const file_actors_feature_rights_rights_proto_rawDesc = "" +
 	"restricted\x18\x01 \x01(\bR\n" +
 	"restricted:\v\x92\xb5\x18\a\b\xc0\b\x10\x02\x18\x01\"x\n" +
 	"\x15ProcessingRestriction\x12\x0e\n" +
-	"\x02at\x18\x01 \x01(\x03R\x02at:O\x9a\xb5\x18K\b\xc0\a\x1a7to restrict the processing of your data at your request*\aaccount0\x01@\x01X\x012\xb0\x06\n" +
+	"\x02at\x18\x01 \x01(\x03R\x02at:O\x9a\xb5\x18K\b\xc0\a\x1a7to restrict the processing of your data at your request*\aaccount0\x01@\x01X\x012\xb3\x06\n" +
 	"\n" +
 	"DataRights\x12t\n" +
-	"\x0eGetRestriction\x12(.kith.v1.GetProcessingRestrictionRequest\x1a).kith.v1.GetProcessingRestrictionResponse\"\r\x8a\xb5\x18\x06\b\x01@\x01P\x01\x90\x02\x01\x12u\n" +
-	"\x0eEndRestriction\x12(.kith.v1.EndProcessingRestrictionRequest\x1a).kith.v1.EndProcessingRestrictionResponse\"\x0e\x8a\xb5\x18\n" +
-	"\b\x010\x01@\x01P\x01x\x03\x12c\n" +
+	"\x0eGetRestriction\x12(.kith.v1.GetProcessingRestrictionRequest\x1a).kith.v1.GetProcessingRestrictionResponse\"\r\x8a\xb5\x18\x06\b\x01@\x01P\x01\x90\x02\x01\x12x\n" +
+	"\x0eEndRestriction\x12(.kith.v1.EndProcessingRestrictionRequest\x1a).kith.v1.EndProcessingRestrictionResponse\"\x11\x8a\xb5\x18\r\b\x010\x01@\x01P\x01x\x03\xc8\x01\x01\x12c\n" +
 	"\rCheckIdentity\x12&.kith.v1.CheckRequesterIdentityRequest\x1a\x1b.kith.v1.DataRightsResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12U\n" +
 	"\vGrantExport\x12\x1b.kith.v1.GrantExportRequest\x1a\x1b.kith.v1.DataRightsResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12X\n" +
 	"\n" +

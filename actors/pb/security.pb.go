@@ -110,6 +110,8 @@ const (
 	SecurityEntry_IDENTITY_REPLACED   SecurityEntry_What = 17 // The keys for end-to-end encryption were reset.
 	SecurityEntry_AGE_CORRECTED       SecurityEntry_What = 20
 	SecurityEntry_QUESTIONS_AUDITED   SecurityEntry_What = 21 // A server key read the log of the user's assistant questions during this hour.
+	SecurityEntry_SETTING_CHANGED     SecurityEntry_What = 22 // `detail` is the method, such as "Privacy.Set". Repeated calls within a minute share an entry.
+	SecurityEntry_REPORT_SENT         SecurityEntry_What = 23
 )
 
 // Enum value maps for SecurityEntry_What.
@@ -134,6 +136,8 @@ var (
 		17: "IDENTITY_REPLACED",
 		20: "AGE_CORRECTED",
 		21: "QUESTIONS_AUDITED",
+		22: "SETTING_CHANGED",
+		23: "REPORT_SENT",
 	}
 	SecurityEntry_What_value = map[string]int32{
 		"WHAT_UNSPECIFIED":    0,
@@ -155,6 +159,8 @@ var (
 		"IDENTITY_REPLACED":   17,
 		"AGE_CORRECTED":       20,
 		"QUESTIONS_AUDITED":   21,
+		"SETTING_CHANGED":     22,
+		"REPORT_SENT":         23,
 	}
 )
 
@@ -709,7 +715,7 @@ const file_actors_user_security_proto_rawDesc = "" +
 	" \x01(\x03R\x10reclaimStoppedAt\x12\x1f\n" +
 	"\vguards_from\x18\v \x01(\x03R\n" +
 	"guardsFrom\x12'\n" +
-	"\freclaimed_by\x18\f \x01(\tB\x04\xb0\xb5\x18\x01R\vreclaimedBy:_\x9a\xb5\x18[\b\x90\x02\x1aFto sign you in (phone numbers and passwords are stored only as hashes)*\bsecurity0\x01@\x01X\x01\"\xf6\a\n" +
+	"\freclaimed_by\x18\f \x01(\tB\x04\xb0\xb5\x18\x01R\vreclaimedBy:_\x9a\xb5\x18[\b\x90\x02\x1aFto sign you in (phone numbers and passwords are stored only as hashes)*\bsecurity0\x01@\x01X\x01\"\x9c\b\n" +
 	"\rSecurityEntry\x12/\n" +
 	"\x04what\x18\x01 \x01(\x0e2\x1b.kith.v1.SecurityEntry.WhatR\x04what\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x16\n" +
@@ -722,7 +728,7 @@ const file_actors_user_security_proto_rawDesc = "" +
 	"\x04city\x18\b \x01(\tR\x04city\x12!\n" +
 	"\fnetwork_type\x18\t \x01(\tR\vnetworkType\x12\x18\n" +
 	"\acarrier\x18\n" +
-	" \x01(\tR\acarrier\"\xfc\x02\n" +
+	" \x01(\tR\acarrier\"\xa2\x03\n" +
 	"\x04What\x12\x14\n" +
 	"\x10WHAT_UNSPECIFIED\x10\x00\x12\r\n" +
 	"\tSIGNED_IN\x10\x01\x12\x0e\n" +
@@ -745,7 +751,9 @@ const file_actors_user_security_proto_rawDesc = "" +
 	"\tRECLAIMED\x10\x10\x12\x15\n" +
 	"\x11IDENTITY_REPLACED\x10\x11\x12\x11\n" +
 	"\rAGE_CORRECTED\x10\x14\x12\x15\n" +
-	"\x11QUESTIONS_AUDITED\x10\x15\"\x04\b\r\x10\r\"\xb8\x01\n" +
+	"\x11QUESTIONS_AUDITED\x10\x15\x12\x13\n" +
+	"\x0fSETTING_CHANGED\x10\x16\x12\x0f\n" +
+	"\vREPORT_SENT\x10\x17\"\x04\b\r\x10\r\"\xb8\x01\n" +
 	"\x04Risk\x12\x14\n" +
 	"\x10RISK_UNSPECIFIED\x10\x00\x12\x0e\n" +
 	"\n" +
@@ -756,9 +764,11 @@ const file_actors_user_security_proto_rawDesc = "" +
 	"\fMANY_AT_ONCE\x10\x05\x12\x15\n" +
 	"\x11IMPOSSIBLE_TRAVEL\x10\x06\x12\x0f\n" +
 	"\vDATA_CENTRE\x10\a\x12\x10\n" +
-	"\fNEW_SIM_CARD\x10\b:a\x9a\xb5\x18]\b\x91\x02\x1a1to show your account’s recent security activity*\bsecurity0\x01@\x01J\x03\x05\x06\aX\x03b\x10security_log_ttlB\xac\x03\xaa\xb6\x18-\n" +
+	"\fNEW_SIM_CARD\x10\b:a\x9a\xb5\x18]\b\x91\x02\x1a1to show your account’s recent security activity*\bsecurity0\x01@\x01J\x03\x05\x06\aX\x03b\x10security_log_ttlB\xbc\x04\xaa\xb6\x18-\n" +
 	"\fnetwork type\x1a\x0fтип сети\"\f网络类型\xaa\xb6\x18\xb1\x02\n" +
-	"?to email you security notices (the address is stored encrypted)\x1a\xa9\x01чтобы отправлять вам уведомления о безопасности (адрес почты хранится в зашифрованном виде)\"B通过邮件向你发送安全通知（邮箱地址加密保存）\xaa\xb6\x181\n" +
+	"?to email you security notices (the address is stored encrypted)\x1a\xa9\x01чтобы отправлять вам уведомления о безопасности (адрес почты хранится в зашифрованном виде)\"B通过邮件向你发送安全通知（邮箱地址加密保存）\xaa\xb6\x18G\n" +
+	"\x0fsetting changed\x1a#настройка изменена\"\x0f已更改设置\xaa\xb6\x18A\n" +
+	"\vreport sent\x1a!жалоба отправлена\"\x0f已提交举报\xaa\xb6\x181\n" +
 	"\acarrier\x1a\x1bоператор связи\"\t运营商Z\x0ekith/actors/pbb\x06proto3"
 
 var (

@@ -21,6 +21,55 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+type AccountNoticeRequest_Kind int32
+
+const (
+	AccountNoticeRequest_KIND_UNSPECIFIED AccountNoticeRequest_Kind = 0
+	AccountNoticeRequest_INACTIVITY       AccountNoticeRequest_Kind = 1 // The account will be deleted at `at`.
+	AccountNoticeRequest_DISCLOSURE       AccountNoticeRequest_Kind = 2 // A disclosure of the user's data was approved at `at`.
+)
+
+// Enum value maps for AccountNoticeRequest_Kind.
+var (
+	AccountNoticeRequest_Kind_name = map[int32]string{
+		0: "KIND_UNSPECIFIED",
+		1: "INACTIVITY",
+		2: "DISCLOSURE",
+	}
+	AccountNoticeRequest_Kind_value = map[string]int32{
+		"KIND_UNSPECIFIED": 0,
+		"INACTIVITY":       1,
+		"DISCLOSURE":       2,
+	}
+)
+
+func (x AccountNoticeRequest_Kind) Enum() *AccountNoticeRequest_Kind {
+	p := new(AccountNoticeRequest_Kind)
+	*p = x
+	return p
+}
+
+func (x AccountNoticeRequest_Kind) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (AccountNoticeRequest_Kind) Descriptor() protoreflect.EnumDescriptor {
+	return file_actors_feature_servicemessages_servicemessages_proto_enumTypes[0].Descriptor()
+}
+
+func (AccountNoticeRequest_Kind) Type() protoreflect.EnumType {
+	return &file_actors_feature_servicemessages_servicemessages_proto_enumTypes[0]
+}
+
+func (x AccountNoticeRequest_Kind) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use AccountNoticeRequest_Kind.Descriptor instead.
+func (AccountNoticeRequest_Kind) EnumDescriptor() ([]byte, []int) {
+	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{27, 0}
+}
+
 type ServiceMessage_Category int32
 
 const (
@@ -66,11 +115,11 @@ func (x ServiceMessage_Category) String() string {
 }
 
 func (ServiceMessage_Category) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_servicemessages_servicemessages_proto_enumTypes[0].Descriptor()
+	return file_actors_feature_servicemessages_servicemessages_proto_enumTypes[1].Descriptor()
 }
 
 func (ServiceMessage_Category) Type() protoreflect.EnumType {
-	return &file_actors_feature_servicemessages_servicemessages_proto_enumTypes[0]
+	return &file_actors_feature_servicemessages_servicemessages_proto_enumTypes[1]
 }
 
 func (x ServiceMessage_Category) Number() protoreflect.EnumNumber {
@@ -79,7 +128,7 @@ func (x ServiceMessage_Category) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ServiceMessage_Category.Descriptor instead.
 func (ServiceMessage_Category) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{35, 0}
+	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{36, 0}
 }
 
 type ServiceMessage_State int32
@@ -118,11 +167,11 @@ func (x ServiceMessage_State) String() string {
 }
 
 func (ServiceMessage_State) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_servicemessages_servicemessages_proto_enumTypes[1].Descriptor()
+	return file_actors_feature_servicemessages_servicemessages_proto_enumTypes[2].Descriptor()
 }
 
 func (ServiceMessage_State) Type() protoreflect.EnumType {
-	return &file_actors_feature_servicemessages_servicemessages_proto_enumTypes[1]
+	return &file_actors_feature_servicemessages_servicemessages_proto_enumTypes[2]
 }
 
 func (x ServiceMessage_State) Number() protoreflect.EnumNumber {
@@ -131,7 +180,7 @@ func (x ServiceMessage_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ServiceMessage_State.Descriptor instead.
 func (ServiceMessage_State) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{35, 1}
+	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{36, 1}
 }
 
 // A ServiceAudience selects the recipients of a message. Set exactly one field.
@@ -1458,11 +1507,12 @@ func (x *ServiceRecipientResponse) GetGetsEmail() bool {
 }
 
 type DeliverServiceMessageRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
-	UserId        string                 `protobuf:"bytes,2,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	Text          *Text                  `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"`
-	Security      bool                   `protobuf:"varint,4,opt,name=security,proto3" json:"security,omitempty"`
+	state         protoimpl.MessageState    `protogen:"open.v1"`
+	Id            uint64                    `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
+	UserId        string                    `protobuf:"bytes,2,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	Text          *Text                     `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"`
+	Security      bool                      `protobuf:"varint,4,opt,name=security,proto3" json:"security,omitempty"`
+	Kind          AccountNoticeRequest_Kind `protobuf:"varint,5,opt,name=kind,proto3,enum=kith.v1.AccountNoticeRequest_Kind" json:"kind,omitempty"` // Unspecified for an operator's message.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1525,17 +1575,93 @@ func (x *DeliverServiceMessageRequest) GetSecurity() bool {
 	return false
 }
 
+func (x *DeliverServiceMessageRequest) GetKind() AccountNoticeRequest_Kind {
+	if x != nil {
+		return x.Kind
+	}
+	return AccountNoticeRequest_KIND_UNSPECIFIED
+}
+
+type AccountNoticeRequest struct {
+	state         protoimpl.MessageState    `protogen:"open.v1"`
+	Kind          AccountNoticeRequest_Kind `protobuf:"varint,1,opt,name=kind,proto3,enum=kith.v1.AccountNoticeRequest_Kind" json:"kind,omitempty"`
+	At            int64                     `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"`                       // Unix milliseconds.
+	SendAt        int64                     `protobuf:"varint,3,opt,name=send_at,json=sendAt,proto3" json:"send_at,omitempty"` // The earliest time to send the notice, in Unix milliseconds.
+	CaseId        uint64                    `protobuf:"varint,4,opt,name=case_id,json=caseId,proto3" json:"case_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AccountNoticeRequest) Reset() {
+	*x = AccountNoticeRequest{}
+	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[27]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AccountNoticeRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AccountNoticeRequest) ProtoMessage() {}
+
+func (x *AccountNoticeRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[27]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AccountNoticeRequest.ProtoReflect.Descriptor instead.
+func (*AccountNoticeRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{27}
+}
+
+func (x *AccountNoticeRequest) GetKind() AccountNoticeRequest_Kind {
+	if x != nil {
+		return x.Kind
+	}
+	return AccountNoticeRequest_KIND_UNSPECIFIED
+}
+
+func (x *AccountNoticeRequest) GetAt() int64 {
+	if x != nil {
+		return x.At
+	}
+	return 0
+}
+
+func (x *AccountNoticeRequest) GetSendAt() int64 {
+	if x != nil {
+		return x.SendAt
+	}
+	return 0
+}
+
+func (x *AccountNoticeRequest) GetCaseId() uint64 {
+	if x != nil {
+		return x.CaseId
+	}
+	return 0
+}
+
 type StoreSecurityNoticeRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
-	Text          string                 `protobuf:"bytes,2,opt,name=text,proto3" json:"text,omitempty"`
+	state         protoimpl.MessageState    `protogen:"open.v1"`
+	Id            uint64                    `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
+	Text          string                    `protobuf:"bytes,2,opt,name=text,proto3" json:"text,omitempty"`
+	Kind          AccountNoticeRequest_Kind `protobuf:"varint,3,opt,name=kind,proto3,enum=kith.v1.AccountNoticeRequest_Kind" json:"kind,omitempty"` // If set, `id` is not.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *StoreSecurityNoticeRequest) Reset() {
 	*x = StoreSecurityNoticeRequest{}
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[27]
+	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1547,7 +1673,7 @@ func (x *StoreSecurityNoticeRequest) String() string {
 func (*StoreSecurityNoticeRequest) ProtoMessage() {}
 
 func (x *StoreSecurityNoticeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[27]
+	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1560,7 +1686,7 @@ func (x *StoreSecurityNoticeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreSecurityNoticeRequest.ProtoReflect.Descriptor instead.
 func (*StoreSecurityNoticeRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *StoreSecurityNoticeRequest) GetId() uint64 {
@@ -1577,6 +1703,13 @@ func (x *StoreSecurityNoticeRequest) GetText() string {
 	return ""
 }
 
+func (x *StoreSecurityNoticeRequest) GetKind() AccountNoticeRequest_Kind {
+	if x != nil {
+		return x.Kind
+	}
+	return AccountNoticeRequest_KIND_UNSPECIFIED
+}
+
 type PendingEmailRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	User          uint64                 `protobuf:"varint,1,opt,name=user,proto3" json:"user,omitempty"`
@@ -1587,7 +1720,7 @@ type PendingEmailRequest struct {
 
 func (x *PendingEmailRequest) Reset() {
 	*x = PendingEmailRequest{}
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[28]
+	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1599,7 +1732,7 @@ func (x *PendingEmailRequest) String() string {
 func (*PendingEmailRequest) ProtoMessage() {}
 
 func (x *PendingEmailRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[28]
+	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1612,7 +1745,7 @@ func (x *PendingEmailRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PendingEmailRequest.ProtoReflect.Descriptor instead.
 func (*PendingEmailRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *PendingEmailRequest) GetUser() uint64 {
@@ -1639,7 +1772,7 @@ type PendingEmailResponse struct {
 
 func (x *PendingEmailResponse) Reset() {
 	*x = PendingEmailResponse{}
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[29]
+	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1651,7 +1784,7 @@ func (x *PendingEmailResponse) String() string {
 func (*PendingEmailResponse) ProtoMessage() {}
 
 func (x *PendingEmailResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[29]
+	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1664,7 +1797,7 @@ func (x *PendingEmailResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PendingEmailResponse.ProtoReflect.Descriptor instead.
 func (*PendingEmailResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *PendingEmailResponse) GetNotice() *SecurityNotice {
@@ -1692,7 +1825,7 @@ type FinishEmailRequest struct {
 
 func (x *FinishEmailRequest) Reset() {
 	*x = FinishEmailRequest{}
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[30]
+	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1704,7 +1837,7 @@ func (x *FinishEmailRequest) String() string {
 func (*FinishEmailRequest) ProtoMessage() {}
 
 func (x *FinishEmailRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[30]
+	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1717,7 +1850,7 @@ func (x *FinishEmailRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishEmailRequest.ProtoReflect.Descriptor instead.
 func (*FinishEmailRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *FinishEmailRequest) GetUser() uint64 {
@@ -1751,7 +1884,7 @@ type CountEmailRequest struct {
 
 func (x *CountEmailRequest) Reset() {
 	*x = CountEmailRequest{}
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[31]
+	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1763,7 +1896,7 @@ func (x *CountEmailRequest) String() string {
 func (*CountEmailRequest) ProtoMessage() {}
 
 func (x *CountEmailRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[31]
+	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1776,7 +1909,7 @@ func (x *CountEmailRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountEmailRequest.ProtoReflect.Descriptor instead.
 func (*CountEmailRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *CountEmailRequest) GetId() uint64 {
@@ -1805,7 +1938,7 @@ type IncidentPublished struct {
 
 func (x *IncidentPublished) Reset() {
 	*x = IncidentPublished{}
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[32]
+	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1817,7 +1950,7 @@ func (x *IncidentPublished) String() string {
 func (*IncidentPublished) ProtoMessage() {}
 
 func (x *IncidentPublished) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[32]
+	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1830,7 +1963,7 @@ func (x *IncidentPublished) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IncidentPublished.ProtoReflect.Descriptor instead.
 func (*IncidentPublished) Descriptor() ([]byte, []int) {
-	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *IncidentPublished) GetCaseId() uint64 {
@@ -1863,7 +1996,7 @@ type ServiceSettingsChanged struct {
 
 func (x *ServiceSettingsChanged) Reset() {
 	*x = ServiceSettingsChanged{}
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[33]
+	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1875,7 +2008,7 @@ func (x *ServiceSettingsChanged) String() string {
 func (*ServiceSettingsChanged) ProtoMessage() {}
 
 func (x *ServiceSettingsChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[33]
+	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1888,7 +2021,7 @@ func (x *ServiceSettingsChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServiceSettingsChanged.ProtoReflect.Descriptor instead.
 func (*ServiceSettingsChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{34}
 }
 
 // SecurityEmailDue makes the server email a security notice. Clients can ignore it.
@@ -1901,7 +2034,7 @@ type SecurityEmailDue struct {
 
 func (x *SecurityEmailDue) Reset() {
 	*x = SecurityEmailDue{}
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[34]
+	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1913,7 +2046,7 @@ func (x *SecurityEmailDue) String() string {
 func (*SecurityEmailDue) ProtoMessage() {}
 
 func (x *SecurityEmailDue) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[34]
+	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1926,7 +2059,7 @@ func (x *SecurityEmailDue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SecurityEmailDue.ProtoReflect.Descriptor instead.
 func (*SecurityEmailDue) Descriptor() ([]byte, []int) {
-	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *SecurityEmailDue) GetId() uint64 {
@@ -1963,7 +2096,7 @@ type ServiceMessage struct {
 
 func (x *ServiceMessage) Reset() {
 	*x = ServiceMessage{}
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[35]
+	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1975,7 +2108,7 @@ func (x *ServiceMessage) String() string {
 func (*ServiceMessage) ProtoMessage() {}
 
 func (x *ServiceMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[35]
+	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1988,7 +2121,7 @@ func (x *ServiceMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServiceMessage.ProtoReflect.Descriptor instead.
 func (*ServiceMessage) Descriptor() ([]byte, []int) {
-	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ServiceMessage) GetId() uint64 {
@@ -2114,7 +2247,7 @@ type ServiceMessageCounters struct {
 
 func (x *ServiceMessageCounters) Reset() {
 	*x = ServiceMessageCounters{}
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[36]
+	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2126,7 +2259,7 @@ func (x *ServiceMessageCounters) String() string {
 func (*ServiceMessageCounters) ProtoMessage() {}
 
 func (x *ServiceMessageCounters) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[36]
+	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2139,7 +2272,7 @@ func (x *ServiceMessageCounters) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServiceMessageCounters.ProtoReflect.Descriptor instead.
 func (*ServiceMessageCounters) Descriptor() ([]byte, []int) {
-	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ServiceMessageCounters) GetLastId() uint64 {
@@ -2168,7 +2301,7 @@ type PublicIncident struct {
 
 func (x *PublicIncident) Reset() {
 	*x = PublicIncident{}
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[37]
+	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2180,7 +2313,7 @@ func (x *PublicIncident) String() string {
 func (*PublicIncident) ProtoMessage() {}
 
 func (x *PublicIncident) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[37]
+	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2193,7 +2326,7 @@ func (x *PublicIncident) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublicIncident.ProtoReflect.Descriptor instead.
 func (*PublicIncident) Descriptor() ([]byte, []int) {
-	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{37}
+	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *PublicIncident) GetAt() int64 {
@@ -2227,7 +2360,7 @@ type ServiceSettings struct {
 
 func (x *ServiceSettings) Reset() {
 	*x = ServiceSettings{}
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[38]
+	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2239,7 +2372,7 @@ func (x *ServiceSettings) String() string {
 func (*ServiceSettings) ProtoMessage() {}
 
 func (x *ServiceSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[38]
+	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2252,7 +2385,7 @@ func (x *ServiceSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServiceSettings.ProtoReflect.Descriptor instead.
 func (*ServiceSettings) Descriptor() ([]byte, []int) {
-	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{38}
+	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ServiceSettings) GetSurveysOff() bool {
@@ -2269,13 +2402,14 @@ type SecurityNotice struct {
 	Text          string                 `protobuf:"bytes,2,opt,name=text,proto3" json:"text,omitempty"` // The first line is the title.
 	At            int64                  `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"`    // Unix milliseconds.
 	EmailPending  bool                   `protobuf:"varint,4,opt,name=email_pending,json=emailPending,proto3" json:"email_pending,omitempty"`
+	Automatic     bool                   `protobuf:"varint,5,opt,name=automatic,proto3" json:"automatic,omitempty"` // The server wrote the notice, so `id` is not that of a service message.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SecurityNotice) Reset() {
 	*x = SecurityNotice{}
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[39]
+	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2287,7 +2421,7 @@ func (x *SecurityNotice) String() string {
 func (*SecurityNotice) ProtoMessage() {}
 
 func (x *SecurityNotice) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[39]
+	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2300,7 +2434,7 @@ func (x *SecurityNotice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SecurityNotice.ProtoReflect.Descriptor instead.
 func (*SecurityNotice) Descriptor() ([]byte, []int) {
-	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{39}
+	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *SecurityNotice) GetId() uint64 {
@@ -2331,6 +2465,13 @@ func (x *SecurityNotice) GetEmailPending() bool {
 	return false
 }
 
+func (x *SecurityNotice) GetAutomatic() bool {
+	if x != nil {
+		return x.Automatic
+	}
+	return false
+}
+
 type PublicIncident_Section struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Heading       string                 `protobuf:"bytes,1,opt,name=heading,proto3" json:"heading,omitempty"`
@@ -2341,7 +2482,7 @@ type PublicIncident_Section struct {
 
 func (x *PublicIncident_Section) Reset() {
 	*x = PublicIncident_Section{}
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[40]
+	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2353,7 +2494,7 @@ func (x *PublicIncident_Section) String() string {
 func (*PublicIncident_Section) ProtoMessage() {}
 
 func (x *PublicIncident_Section) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[40]
+	mi := &file_actors_feature_servicemessages_servicemessages_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2366,7 +2507,7 @@ func (x *PublicIncident_Section) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublicIncident_Section.ProtoReflect.Descriptor instead.
 func (*PublicIncident_Section) Descriptor() ([]byte, []int) {
-	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{37, 0}
+	return file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP(), []int{38, 0}
 }
 
 func (x *PublicIncident_Section) GetHeading() string {
@@ -2471,15 +2612,28 @@ const file_actors_feature_servicemessages_servicemessages_proto_rawDesc = "" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1b\n" +
 	"\topted_out\x18\x02 \x01(\bR\boptedOut\x12\x1d\n" +
 	"\n" +
-	"gets_email\x18\x03 \x01(\bR\tgetsEmail\"\x86\x01\n" +
+	"gets_email\x18\x03 \x01(\bR\tgetsEmail\"\xbe\x01\n" +
 	"\x1cDeliverServiceMessageRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x17\n" +
 	"\auser_id\x18\x02 \x01(\tR\x06userId\x12!\n" +
 	"\x04text\x18\x03 \x01(\v2\r.kith.v1.TextR\x04text\x12\x1a\n" +
-	"\bsecurity\x18\x04 \x01(\bR\bsecurity\"@\n" +
+	"\bsecurity\x18\x04 \x01(\bR\bsecurity\x126\n" +
+	"\x04kind\x18\x05 \x01(\x0e2\".kith.v1.AccountNoticeRequest.KindR\x04kind\"\xce\x01\n" +
+	"\x14AccountNoticeRequest\x126\n" +
+	"\x04kind\x18\x01 \x01(\x0e2\".kith.v1.AccountNoticeRequest.KindR\x04kind\x12\x0e\n" +
+	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x17\n" +
+	"\asend_at\x18\x03 \x01(\x03R\x06sendAt\x12\x17\n" +
+	"\acase_id\x18\x04 \x01(\x04R\x06caseId\"<\n" +
+	"\x04Kind\x12\x14\n" +
+	"\x10KIND_UNSPECIFIED\x10\x00\x12\x0e\n" +
+	"\n" +
+	"INACTIVITY\x10\x01\x12\x0e\n" +
+	"\n" +
+	"DISCLOSURE\x10\x02\"x\n" +
 	"\x1aStoreSecurityNoticeRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
-	"\x04text\x18\x02 \x01(\tR\x04text\";\n" +
+	"\x04text\x18\x02 \x01(\tR\x04text\x126\n" +
+	"\x04kind\x18\x03 \x01(\x0e2\".kith.v1.AccountNoticeRequest.KindR\x04kind\";\n" +
 	"\x13PendingEmailRequest\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\x04R\x04user\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\"t\n" +
@@ -2553,20 +2707,21 @@ const file_actors_feature_servicemessages_servicemessages_proto_rawDesc = "" +
 	"\x04text\x18\x02 \x01(\tR\x04text:>\x9a\xb5\x18:\b\xd2\a\x1a(to publish notices of security incidents0\x03@\x01J\x01\x06R\x02idX\x01\"u\n" +
 	"\x0fServiceSettings\x12\x1f\n" +
 	"\vsurveys_off\x18\x01 \x01(\bR\n" +
-	"surveysOff:A\x9a\xb5\x18=\b\xd3\a\x1a#to apply your notification settings*\rnotifications0\x01@\x01X\x01\"\xcd\x01\n" +
+	"surveysOff:A\x9a\xb5\x18=\b\xd3\a\x1a#to apply your notification settings*\rnotifications0\x01@\x01X\x01\"\xf1\x01\n" +
 	"\x0eSecurityNotice\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12\x0e\n" +
 	"\x02at\x18\x03 \x01(\x03R\x02at\x12)\n" +
-	"\remail_pending\x18\x04 \x01(\bB\x04\xb0\xb5\x18\x01R\femailPending:\\\x9a\xb5\x18X\b\xd4\a\x1a&to show and email you security notices*\bsecurity0\x01@\x01J\x01\x06R\x02idX\x01b\x10security_log_ttlr\x02at2\xb9\r\n" +
+	"\remail_pending\x18\x04 \x01(\bB\x04\xb0\xb5\x18\x01R\femailPending\x12\"\n" +
+	"\tautomatic\x18\x05 \x01(\bB\x04\xb0\xb5\x18\x01R\tautomatic:\\\x9a\xb5\x18X\b\xd4\a\x1a&to show and email you security notices*\bsecurity0\x01@\x01J\x01\x06R\x02idX\x01b\x10security_log_ttlr\x02at2\x8f\x0e\n" +
 	"\x0fServiceMessages\x12[\n" +
 	"\x04Send\x12\".kith.v1.SendServiceMessageRequest\x1a#.kith.v1.SendServiceMessageResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x04@\x01p\x04\x12[\n" +
 	"\x03Get\x12!.kith.v1.GetServiceMessageRequest\x1a\".kith.v1.GetServiceMessageResponse\"\r\x8a\xb5\x18\x06\b\x04@\x01p\x04\x90\x02\x01\x12`\n" +
 	"\x04List\x12#.kith.v1.ListServiceMessagesRequest\x1a$.kith.v1.ListServiceMessagesResponse\"\r\x8a\xb5\x18\x06\b\x04@\x01p\x04\x90\x02\x01\x12c\n" +
 	"\x06Cancel\x12$.kith.v1.CancelServiceMessageRequest\x1a%.kith.v1.CancelServiceMessageResponse\"\f\x8a\xb5\x18\b\b\x040\x01@\x01p\x04\x12e\n" +
-	"\vGetSettings\x12\".kith.v1.GetServiceSettingsRequest\x1a#.kith.v1.GetServiceSettingsResponse\"\r\x8a\xb5\x18\x06\b\x01@\x01P\x01\x90\x02\x01\x12d\n" +
-	"\vSetSettings\x12\".kith.v1.SetServiceSettingsRequest\x1a#.kith.v1.SetServiceSettingsResponse\"\f\x8a\xb5\x18\b\b\x010\x01@\x01P\x01\x12c\n" +
+	"\vGetSettings\x12\".kith.v1.GetServiceSettingsRequest\x1a#.kith.v1.GetServiceSettingsResponse\"\r\x8a\xb5\x18\x06\b\x01@\x01P\x01\x90\x02\x01\x12g\n" +
+	"\vSetSettings\x12\".kith.v1.SetServiceSettingsRequest\x1a#.kith.v1.SetServiceSettingsResponse\"\x0f\x8a\xb5\x18\v\b\x010\x01@\x01P\x01\xc8\x01\x01\x12c\n" +
 	"\x0fSecurityNotices\x12\x1f.kith.v1.SecurityNoticesRequest\x1a .kith.v1.SecurityNoticesResponse\"\r\x8a\xb5\x18\x06\b\x01@\x01P\x01\x90\x02\x01\x12\\\n" +
 	"\x0fPublishIncident\x12\x1f.kith.v1.PublishIncidentRequest\x1a\x1a.kith.v1.ServiceMessageAck\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12Y\n" +
 	"\tIncidents\x12\x1d.kith.v1.ListIncidentsRequest\x1a\x1e.kith.v1.ListIncidentsResponse\"\r\x8a\xb5\x18\x06\b\x04(\x01@\x01\x90\x02\x01\x12X\n" +
@@ -2575,7 +2730,8 @@ const file_actors_feature_servicemessages_servicemessages_proto_rawDesc = "" +
 	"\tScanUsers\x12\x19.kith.v1.ScanUsersRequest\x1a\x1a.kith.v1.ScanUsersResponse\"\x13\x8a\xb5\x18\f\b\x01\x12\x04from(\x01@\x01\x90\x02\x01\x12e\n" +
 	"\tRecipient\x12 .kith.v1.ServiceRecipientRequest\x1a!.kith.v1.ServiceRecipientResponse\"\x13\x8a\xb5\x18\f\b\x01\x12\x04user(\x01@\x01\x90\x02\x01\x12X\n" +
 	"\aDeliver\x12%.kith.v1.DeliverServiceMessageRequest\x1a\x1a.kith.v1.ServiceMessageAck\"\n" +
-	"\x8a\xb5\x18\x06\b\x02(\x01@\x01\x12Z\n" +
+	"\x8a\xb5\x18\x06\b\x02(\x01@\x01\x12Q\n" +
+	"\x06Notify\x12\x1d.kith.v1.AccountNoticeRequest\x1a\x1a.kith.v1.ServiceMessageAck\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12Z\n" +
 	"\vStoreNotice\x12#.kith.v1.StoreSecurityNoticeRequest\x1a\x1a.kith.v1.ServiceMessageAck\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12`\n" +
 	"\fPendingEmail\x12\x1c.kith.v1.PendingEmailRequest\x1a\x1d.kith.v1.PendingEmailResponse\"\x13\x8a\xb5\x18\f\b\x01\x12\x04user(\x01@\x01\x90\x02\x01\x12Z\n" +
@@ -2600,113 +2756,120 @@ func file_actors_feature_servicemessages_servicemessages_proto_rawDescGZIP() []b
 	return file_actors_feature_servicemessages_servicemessages_proto_rawDescData
 }
 
-var file_actors_feature_servicemessages_servicemessages_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_actors_feature_servicemessages_servicemessages_proto_msgTypes = make([]protoimpl.MessageInfo, 41)
+var file_actors_feature_servicemessages_servicemessages_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
+var file_actors_feature_servicemessages_servicemessages_proto_msgTypes = make([]protoimpl.MessageInfo, 42)
 var file_actors_feature_servicemessages_servicemessages_proto_goTypes = []any{
-	(ServiceMessage_Category)(0),         // 0: kith.v1.ServiceMessage.Category
-	(ServiceMessage_State)(0),            // 1: kith.v1.ServiceMessage.State
-	(*ServiceAudience)(nil),              // 2: kith.v1.ServiceAudience
-	(*IncidentNotice)(nil),               // 3: kith.v1.IncidentNotice
-	(*SendServiceMessageRequest)(nil),    // 4: kith.v1.SendServiceMessageRequest
-	(*SendServiceMessageResponse)(nil),   // 5: kith.v1.SendServiceMessageResponse
-	(*GetServiceMessageRequest)(nil),     // 6: kith.v1.GetServiceMessageRequest
-	(*GetServiceMessageResponse)(nil),    // 7: kith.v1.GetServiceMessageResponse
-	(*ListServiceMessagesRequest)(nil),   // 8: kith.v1.ListServiceMessagesRequest
-	(*ListServiceMessagesResponse)(nil),  // 9: kith.v1.ListServiceMessagesResponse
-	(*CancelServiceMessageRequest)(nil),  // 10: kith.v1.CancelServiceMessageRequest
-	(*CancelServiceMessageResponse)(nil), // 11: kith.v1.CancelServiceMessageResponse
-	(*GetServiceSettingsRequest)(nil),    // 12: kith.v1.GetServiceSettingsRequest
-	(*GetServiceSettingsResponse)(nil),   // 13: kith.v1.GetServiceSettingsResponse
-	(*SetServiceSettingsRequest)(nil),    // 14: kith.v1.SetServiceSettingsRequest
-	(*SetServiceSettingsResponse)(nil),   // 15: kith.v1.SetServiceSettingsResponse
-	(*SecurityNoticesRequest)(nil),       // 16: kith.v1.SecurityNoticesRequest
-	(*SecurityNoticesResponse)(nil),      // 17: kith.v1.SecurityNoticesResponse
-	(*ServiceMessageAck)(nil),            // 18: kith.v1.ServiceMessageAck
-	(*PublishIncidentRequest)(nil),       // 19: kith.v1.PublishIncidentRequest
-	(*ListIncidentsRequest)(nil),         // 20: kith.v1.ListIncidentsRequest
-	(*ListIncidentsResponse)(nil),        // 21: kith.v1.ListIncidentsResponse
-	(*SendServiceBatchRequest)(nil),      // 22: kith.v1.SendServiceBatchRequest
-	(*ExpireServiceMessageRequest)(nil),  // 23: kith.v1.ExpireServiceMessageRequest
-	(*ScanUsersRequest)(nil),             // 24: kith.v1.ScanUsersRequest
-	(*ScanUsersResponse)(nil),            // 25: kith.v1.ScanUsersResponse
-	(*ServiceRecipientRequest)(nil),      // 26: kith.v1.ServiceRecipientRequest
-	(*ServiceRecipientResponse)(nil),     // 27: kith.v1.ServiceRecipientResponse
-	(*DeliverServiceMessageRequest)(nil), // 28: kith.v1.DeliverServiceMessageRequest
-	(*StoreSecurityNoticeRequest)(nil),   // 29: kith.v1.StoreSecurityNoticeRequest
-	(*PendingEmailRequest)(nil),          // 30: kith.v1.PendingEmailRequest
-	(*PendingEmailResponse)(nil),         // 31: kith.v1.PendingEmailResponse
-	(*FinishEmailRequest)(nil),           // 32: kith.v1.FinishEmailRequest
-	(*CountEmailRequest)(nil),            // 33: kith.v1.CountEmailRequest
-	(*IncidentPublished)(nil),            // 34: kith.v1.IncidentPublished
-	(*ServiceSettingsChanged)(nil),       // 35: kith.v1.ServiceSettingsChanged
-	(*SecurityEmailDue)(nil),             // 36: kith.v1.SecurityEmailDue
-	(*ServiceMessage)(nil),               // 37: kith.v1.ServiceMessage
-	(*ServiceMessageCounters)(nil),       // 38: kith.v1.ServiceMessageCounters
-	(*PublicIncident)(nil),               // 39: kith.v1.PublicIncident
-	(*ServiceSettings)(nil),              // 40: kith.v1.ServiceSettings
-	(*SecurityNotice)(nil),               // 41: kith.v1.SecurityNotice
-	(*PublicIncident_Section)(nil),       // 42: kith.v1.PublicIncident.Section
-	(*Text)(nil),                         // 43: kith.v1.Text
+	(AccountNoticeRequest_Kind)(0),       // 0: kith.v1.AccountNoticeRequest.Kind
+	(ServiceMessage_Category)(0),         // 1: kith.v1.ServiceMessage.Category
+	(ServiceMessage_State)(0),            // 2: kith.v1.ServiceMessage.State
+	(*ServiceAudience)(nil),              // 3: kith.v1.ServiceAudience
+	(*IncidentNotice)(nil),               // 4: kith.v1.IncidentNotice
+	(*SendServiceMessageRequest)(nil),    // 5: kith.v1.SendServiceMessageRequest
+	(*SendServiceMessageResponse)(nil),   // 6: kith.v1.SendServiceMessageResponse
+	(*GetServiceMessageRequest)(nil),     // 7: kith.v1.GetServiceMessageRequest
+	(*GetServiceMessageResponse)(nil),    // 8: kith.v1.GetServiceMessageResponse
+	(*ListServiceMessagesRequest)(nil),   // 9: kith.v1.ListServiceMessagesRequest
+	(*ListServiceMessagesResponse)(nil),  // 10: kith.v1.ListServiceMessagesResponse
+	(*CancelServiceMessageRequest)(nil),  // 11: kith.v1.CancelServiceMessageRequest
+	(*CancelServiceMessageResponse)(nil), // 12: kith.v1.CancelServiceMessageResponse
+	(*GetServiceSettingsRequest)(nil),    // 13: kith.v1.GetServiceSettingsRequest
+	(*GetServiceSettingsResponse)(nil),   // 14: kith.v1.GetServiceSettingsResponse
+	(*SetServiceSettingsRequest)(nil),    // 15: kith.v1.SetServiceSettingsRequest
+	(*SetServiceSettingsResponse)(nil),   // 16: kith.v1.SetServiceSettingsResponse
+	(*SecurityNoticesRequest)(nil),       // 17: kith.v1.SecurityNoticesRequest
+	(*SecurityNoticesResponse)(nil),      // 18: kith.v1.SecurityNoticesResponse
+	(*ServiceMessageAck)(nil),            // 19: kith.v1.ServiceMessageAck
+	(*PublishIncidentRequest)(nil),       // 20: kith.v1.PublishIncidentRequest
+	(*ListIncidentsRequest)(nil),         // 21: kith.v1.ListIncidentsRequest
+	(*ListIncidentsResponse)(nil),        // 22: kith.v1.ListIncidentsResponse
+	(*SendServiceBatchRequest)(nil),      // 23: kith.v1.SendServiceBatchRequest
+	(*ExpireServiceMessageRequest)(nil),  // 24: kith.v1.ExpireServiceMessageRequest
+	(*ScanUsersRequest)(nil),             // 25: kith.v1.ScanUsersRequest
+	(*ScanUsersResponse)(nil),            // 26: kith.v1.ScanUsersResponse
+	(*ServiceRecipientRequest)(nil),      // 27: kith.v1.ServiceRecipientRequest
+	(*ServiceRecipientResponse)(nil),     // 28: kith.v1.ServiceRecipientResponse
+	(*DeliverServiceMessageRequest)(nil), // 29: kith.v1.DeliverServiceMessageRequest
+	(*AccountNoticeRequest)(nil),         // 30: kith.v1.AccountNoticeRequest
+	(*StoreSecurityNoticeRequest)(nil),   // 31: kith.v1.StoreSecurityNoticeRequest
+	(*PendingEmailRequest)(nil),          // 32: kith.v1.PendingEmailRequest
+	(*PendingEmailResponse)(nil),         // 33: kith.v1.PendingEmailResponse
+	(*FinishEmailRequest)(nil),           // 34: kith.v1.FinishEmailRequest
+	(*CountEmailRequest)(nil),            // 35: kith.v1.CountEmailRequest
+	(*IncidentPublished)(nil),            // 36: kith.v1.IncidentPublished
+	(*ServiceSettingsChanged)(nil),       // 37: kith.v1.ServiceSettingsChanged
+	(*SecurityEmailDue)(nil),             // 38: kith.v1.SecurityEmailDue
+	(*ServiceMessage)(nil),               // 39: kith.v1.ServiceMessage
+	(*ServiceMessageCounters)(nil),       // 40: kith.v1.ServiceMessageCounters
+	(*PublicIncident)(nil),               // 41: kith.v1.PublicIncident
+	(*ServiceSettings)(nil),              // 42: kith.v1.ServiceSettings
+	(*SecurityNotice)(nil),               // 43: kith.v1.SecurityNotice
+	(*PublicIncident_Section)(nil),       // 44: kith.v1.PublicIncident.Section
+	(*Text)(nil),                         // 45: kith.v1.Text
 }
 var file_actors_feature_servicemessages_servicemessages_proto_depIdxs = []int32{
-	2,  // 0: kith.v1.IncidentNotice.audience:type_name -> kith.v1.ServiceAudience
-	0,  // 1: kith.v1.SendServiceMessageRequest.category:type_name -> kith.v1.ServiceMessage.Category
-	2,  // 2: kith.v1.SendServiceMessageRequest.audience:type_name -> kith.v1.ServiceAudience
-	37, // 3: kith.v1.GetServiceMessageResponse.message:type_name -> kith.v1.ServiceMessage
-	37, // 4: kith.v1.ListServiceMessagesResponse.messages:type_name -> kith.v1.ServiceMessage
-	0,  // 5: kith.v1.ListServiceMessagesResponse.categories:type_name -> kith.v1.ServiceMessage.Category
-	41, // 6: kith.v1.SecurityNoticesResponse.notices:type_name -> kith.v1.SecurityNotice
-	3,  // 7: kith.v1.PublishIncidentRequest.notice:type_name -> kith.v1.IncidentNotice
-	39, // 8: kith.v1.ListIncidentsResponse.incidents:type_name -> kith.v1.PublicIncident
-	0,  // 9: kith.v1.ServiceRecipientRequest.category:type_name -> kith.v1.ServiceMessage.Category
-	43, // 10: kith.v1.DeliverServiceMessageRequest.text:type_name -> kith.v1.Text
-	41, // 11: kith.v1.PendingEmailResponse.notice:type_name -> kith.v1.SecurityNotice
-	3,  // 12: kith.v1.IncidentPublished.notice:type_name -> kith.v1.IncidentNotice
-	0,  // 13: kith.v1.ServiceMessage.category:type_name -> kith.v1.ServiceMessage.Category
-	1,  // 14: kith.v1.ServiceMessage.state:type_name -> kith.v1.ServiceMessage.State
-	43, // 15: kith.v1.ServiceMessage.text:type_name -> kith.v1.Text
-	42, // 16: kith.v1.PublicIncident.sections:type_name -> kith.v1.PublicIncident.Section
-	4,  // 17: kith.v1.ServiceMessages.Send:input_type -> kith.v1.SendServiceMessageRequest
-	6,  // 18: kith.v1.ServiceMessages.Get:input_type -> kith.v1.GetServiceMessageRequest
-	8,  // 19: kith.v1.ServiceMessages.List:input_type -> kith.v1.ListServiceMessagesRequest
-	10, // 20: kith.v1.ServiceMessages.Cancel:input_type -> kith.v1.CancelServiceMessageRequest
-	12, // 21: kith.v1.ServiceMessages.GetSettings:input_type -> kith.v1.GetServiceSettingsRequest
-	14, // 22: kith.v1.ServiceMessages.SetSettings:input_type -> kith.v1.SetServiceSettingsRequest
-	16, // 23: kith.v1.ServiceMessages.SecurityNotices:input_type -> kith.v1.SecurityNoticesRequest
-	19, // 24: kith.v1.ServiceMessages.PublishIncident:input_type -> kith.v1.PublishIncidentRequest
-	20, // 25: kith.v1.ServiceMessages.Incidents:input_type -> kith.v1.ListIncidentsRequest
-	22, // 26: kith.v1.ServiceMessages.SendBatch:input_type -> kith.v1.SendServiceBatchRequest
-	23, // 27: kith.v1.ServiceMessages.Expire:input_type -> kith.v1.ExpireServiceMessageRequest
-	24, // 28: kith.v1.ServiceMessages.ScanUsers:input_type -> kith.v1.ScanUsersRequest
-	26, // 29: kith.v1.ServiceMessages.Recipient:input_type -> kith.v1.ServiceRecipientRequest
-	28, // 30: kith.v1.ServiceMessages.Deliver:input_type -> kith.v1.DeliverServiceMessageRequest
-	29, // 31: kith.v1.ServiceMessages.StoreNotice:input_type -> kith.v1.StoreSecurityNoticeRequest
-	30, // 32: kith.v1.ServiceMessages.PendingEmail:input_type -> kith.v1.PendingEmailRequest
-	32, // 33: kith.v1.ServiceMessages.FinishEmail:input_type -> kith.v1.FinishEmailRequest
-	33, // 34: kith.v1.ServiceMessages.CountEmail:input_type -> kith.v1.CountEmailRequest
-	5,  // 35: kith.v1.ServiceMessages.Send:output_type -> kith.v1.SendServiceMessageResponse
-	7,  // 36: kith.v1.ServiceMessages.Get:output_type -> kith.v1.GetServiceMessageResponse
-	9,  // 37: kith.v1.ServiceMessages.List:output_type -> kith.v1.ListServiceMessagesResponse
-	11, // 38: kith.v1.ServiceMessages.Cancel:output_type -> kith.v1.CancelServiceMessageResponse
-	13, // 39: kith.v1.ServiceMessages.GetSettings:output_type -> kith.v1.GetServiceSettingsResponse
-	15, // 40: kith.v1.ServiceMessages.SetSettings:output_type -> kith.v1.SetServiceSettingsResponse
-	17, // 41: kith.v1.ServiceMessages.SecurityNotices:output_type -> kith.v1.SecurityNoticesResponse
-	18, // 42: kith.v1.ServiceMessages.PublishIncident:output_type -> kith.v1.ServiceMessageAck
-	21, // 43: kith.v1.ServiceMessages.Incidents:output_type -> kith.v1.ListIncidentsResponse
-	18, // 44: kith.v1.ServiceMessages.SendBatch:output_type -> kith.v1.ServiceMessageAck
-	18, // 45: kith.v1.ServiceMessages.Expire:output_type -> kith.v1.ServiceMessageAck
-	25, // 46: kith.v1.ServiceMessages.ScanUsers:output_type -> kith.v1.ScanUsersResponse
-	27, // 47: kith.v1.ServiceMessages.Recipient:output_type -> kith.v1.ServiceRecipientResponse
-	18, // 48: kith.v1.ServiceMessages.Deliver:output_type -> kith.v1.ServiceMessageAck
-	18, // 49: kith.v1.ServiceMessages.StoreNotice:output_type -> kith.v1.ServiceMessageAck
-	31, // 50: kith.v1.ServiceMessages.PendingEmail:output_type -> kith.v1.PendingEmailResponse
-	18, // 51: kith.v1.ServiceMessages.FinishEmail:output_type -> kith.v1.ServiceMessageAck
-	18, // 52: kith.v1.ServiceMessages.CountEmail:output_type -> kith.v1.ServiceMessageAck
-	35, // [35:53] is the sub-list for method output_type
-	17, // [17:35] is the sub-list for method input_type
-	17, // [17:17] is the sub-list for extension type_name
-	17, // [17:17] is the sub-list for extension extendee
-	0,  // [0:17] is the sub-list for field type_name
+	3,  // 0: kith.v1.IncidentNotice.audience:type_name -> kith.v1.ServiceAudience
+	1,  // 1: kith.v1.SendServiceMessageRequest.category:type_name -> kith.v1.ServiceMessage.Category
+	3,  // 2: kith.v1.SendServiceMessageRequest.audience:type_name -> kith.v1.ServiceAudience
+	39, // 3: kith.v1.GetServiceMessageResponse.message:type_name -> kith.v1.ServiceMessage
+	39, // 4: kith.v1.ListServiceMessagesResponse.messages:type_name -> kith.v1.ServiceMessage
+	1,  // 5: kith.v1.ListServiceMessagesResponse.categories:type_name -> kith.v1.ServiceMessage.Category
+	43, // 6: kith.v1.SecurityNoticesResponse.notices:type_name -> kith.v1.SecurityNotice
+	4,  // 7: kith.v1.PublishIncidentRequest.notice:type_name -> kith.v1.IncidentNotice
+	41, // 8: kith.v1.ListIncidentsResponse.incidents:type_name -> kith.v1.PublicIncident
+	1,  // 9: kith.v1.ServiceRecipientRequest.category:type_name -> kith.v1.ServiceMessage.Category
+	45, // 10: kith.v1.DeliverServiceMessageRequest.text:type_name -> kith.v1.Text
+	0,  // 11: kith.v1.DeliverServiceMessageRequest.kind:type_name -> kith.v1.AccountNoticeRequest.Kind
+	0,  // 12: kith.v1.AccountNoticeRequest.kind:type_name -> kith.v1.AccountNoticeRequest.Kind
+	0,  // 13: kith.v1.StoreSecurityNoticeRequest.kind:type_name -> kith.v1.AccountNoticeRequest.Kind
+	43, // 14: kith.v1.PendingEmailResponse.notice:type_name -> kith.v1.SecurityNotice
+	4,  // 15: kith.v1.IncidentPublished.notice:type_name -> kith.v1.IncidentNotice
+	1,  // 16: kith.v1.ServiceMessage.category:type_name -> kith.v1.ServiceMessage.Category
+	2,  // 17: kith.v1.ServiceMessage.state:type_name -> kith.v1.ServiceMessage.State
+	45, // 18: kith.v1.ServiceMessage.text:type_name -> kith.v1.Text
+	44, // 19: kith.v1.PublicIncident.sections:type_name -> kith.v1.PublicIncident.Section
+	5,  // 20: kith.v1.ServiceMessages.Send:input_type -> kith.v1.SendServiceMessageRequest
+	7,  // 21: kith.v1.ServiceMessages.Get:input_type -> kith.v1.GetServiceMessageRequest
+	9,  // 22: kith.v1.ServiceMessages.List:input_type -> kith.v1.ListServiceMessagesRequest
+	11, // 23: kith.v1.ServiceMessages.Cancel:input_type -> kith.v1.CancelServiceMessageRequest
+	13, // 24: kith.v1.ServiceMessages.GetSettings:input_type -> kith.v1.GetServiceSettingsRequest
+	15, // 25: kith.v1.ServiceMessages.SetSettings:input_type -> kith.v1.SetServiceSettingsRequest
+	17, // 26: kith.v1.ServiceMessages.SecurityNotices:input_type -> kith.v1.SecurityNoticesRequest
+	20, // 27: kith.v1.ServiceMessages.PublishIncident:input_type -> kith.v1.PublishIncidentRequest
+	21, // 28: kith.v1.ServiceMessages.Incidents:input_type -> kith.v1.ListIncidentsRequest
+	23, // 29: kith.v1.ServiceMessages.SendBatch:input_type -> kith.v1.SendServiceBatchRequest
+	24, // 30: kith.v1.ServiceMessages.Expire:input_type -> kith.v1.ExpireServiceMessageRequest
+	25, // 31: kith.v1.ServiceMessages.ScanUsers:input_type -> kith.v1.ScanUsersRequest
+	27, // 32: kith.v1.ServiceMessages.Recipient:input_type -> kith.v1.ServiceRecipientRequest
+	29, // 33: kith.v1.ServiceMessages.Deliver:input_type -> kith.v1.DeliverServiceMessageRequest
+	30, // 34: kith.v1.ServiceMessages.Notify:input_type -> kith.v1.AccountNoticeRequest
+	31, // 35: kith.v1.ServiceMessages.StoreNotice:input_type -> kith.v1.StoreSecurityNoticeRequest
+	32, // 36: kith.v1.ServiceMessages.PendingEmail:input_type -> kith.v1.PendingEmailRequest
+	34, // 37: kith.v1.ServiceMessages.FinishEmail:input_type -> kith.v1.FinishEmailRequest
+	35, // 38: kith.v1.ServiceMessages.CountEmail:input_type -> kith.v1.CountEmailRequest
+	6,  // 39: kith.v1.ServiceMessages.Send:output_type -> kith.v1.SendServiceMessageResponse
+	8,  // 40: kith.v1.ServiceMessages.Get:output_type -> kith.v1.GetServiceMessageResponse
+	10, // 41: kith.v1.ServiceMessages.List:output_type -> kith.v1.ListServiceMessagesResponse
+	12, // 42: kith.v1.ServiceMessages.Cancel:output_type -> kith.v1.CancelServiceMessageResponse
+	14, // 43: kith.v1.ServiceMessages.GetSettings:output_type -> kith.v1.GetServiceSettingsResponse
+	16, // 44: kith.v1.ServiceMessages.SetSettings:output_type -> kith.v1.SetServiceSettingsResponse
+	18, // 45: kith.v1.ServiceMessages.SecurityNotices:output_type -> kith.v1.SecurityNoticesResponse
+	19, // 46: kith.v1.ServiceMessages.PublishIncident:output_type -> kith.v1.ServiceMessageAck
+	22, // 47: kith.v1.ServiceMessages.Incidents:output_type -> kith.v1.ListIncidentsResponse
+	19, // 48: kith.v1.ServiceMessages.SendBatch:output_type -> kith.v1.ServiceMessageAck
+	19, // 49: kith.v1.ServiceMessages.Expire:output_type -> kith.v1.ServiceMessageAck
+	26, // 50: kith.v1.ServiceMessages.ScanUsers:output_type -> kith.v1.ScanUsersResponse
+	28, // 51: kith.v1.ServiceMessages.Recipient:output_type -> kith.v1.ServiceRecipientResponse
+	19, // 52: kith.v1.ServiceMessages.Deliver:output_type -> kith.v1.ServiceMessageAck
+	19, // 53: kith.v1.ServiceMessages.Notify:output_type -> kith.v1.ServiceMessageAck
+	19, // 54: kith.v1.ServiceMessages.StoreNotice:output_type -> kith.v1.ServiceMessageAck
+	33, // 55: kith.v1.ServiceMessages.PendingEmail:output_type -> kith.v1.PendingEmailResponse
+	19, // 56: kith.v1.ServiceMessages.FinishEmail:output_type -> kith.v1.ServiceMessageAck
+	19, // 57: kith.v1.ServiceMessages.CountEmail:output_type -> kith.v1.ServiceMessageAck
+	39, // [39:58] is the sub-list for method output_type
+	20, // [20:39] is the sub-list for method input_type
+	20, // [20:20] is the sub-list for extension type_name
+	20, // [20:20] is the sub-list for extension extendee
+	0,  // [0:20] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_servicemessages_servicemessages_proto_init() }
@@ -2721,8 +2884,8 @@ func file_actors_feature_servicemessages_servicemessages_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_servicemessages_servicemessages_proto_rawDesc), len(file_actors_feature_servicemessages_servicemessages_proto_rawDesc)),
-			NumEnums:      2,
-			NumMessages:   41,
+			NumEnums:      3,
+			NumMessages:   42,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -263,6 +263,16 @@ func (m *DeliverServiceMessageRequest) CloneVT() *DeliverServiceMessageRequest {
 	return ProtoClone(m).(*DeliverServiceMessageRequest)
 }
 
+func (m *AccountNoticeRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *AccountNoticeRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *AccountNoticeRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *AccountNoticeRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *AccountNoticeRequest) CloneVT() *AccountNoticeRequest {
+	return ProtoClone(m).(*AccountNoticeRequest)
+}
+
 func (m *StoreSecurityNoticeRequest) SizeVT() int                { return ProtoSize(m) }
 func (m *StoreSecurityNoticeRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
 func (m *StoreSecurityNoticeRequest) MarshalToSizedBufferVT(b []byte) (int, error) {

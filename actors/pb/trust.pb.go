@@ -1359,15 +1359,19 @@ type CaseDecision struct {
 	Renew      bool               `protobuf:"varint,47,opt,name=renew,proto3" json:"renew,omitempty"`          // With HOLD: keeps the existing copies for 90 days from now, and makes no new one.
 	// With HOLD: keeps the case's deadline, because the order also requires a disclosure. Otherwise, the case is
 	// next due when the hold ends.
-	KeepDeadline  bool          `protobuf:"varint,48,opt,name=keep_deadline,json=keepDeadline,proto3" json:"keep_deadline,omitempty"`
-	BirthDate     string        `protobuf:"bytes,65,opt,name=birth_date,json=birthDate,proto3" json:"birth_date,omitempty"`             // With CORRECT_AGE, in the form YYYY-MM-DD. It is not stored.
-	LostUserId    string        `protobuf:"bytes,66,opt,name=lost_user_id,json=lostUserId,proto3" json:"lost_user_id,omitempty"`        // With RESTORE_ACCESS. Only the pending proposal stores it.
-	Sanction      Sanction_Kind `protobuf:"varint,3,opt,name=sanction,proto3,enum=kith.v1.Sanction_Kind" json:"sanction,omitempty"`     // With SANCTION.
-	Rule          Case_Reason   `protobuf:"varint,35,opt,name=rule,proto3,enum=kith.v1.Case_Reason" json:"rule,omitempty"`              // With SANCTION: the rule that was broken. Defaults to the case's reason.
-	DurationHours uint32        `protobuf:"varint,4,opt,name=duration_hours,json=durationHours,proto3" json:"duration_hours,omitempty"` // With SANCTION. Zero means until it is lifted.
-	RemoveContent bool          `protobuf:"varint,5,opt,name=remove_content,json=removeContent,proto3" json:"remove_content,omitempty"` // With SANCTION: also deletes the reported content.
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	KeepDeadline bool `protobuf:"varint,48,opt,name=keep_deadline,json=keepDeadline,proto3" json:"keep_deadline,omitempty"`
+	// With DISCLOSE: the law forbids telling the user. Otherwise, they get a service message, unless the case is
+	// confidential and has no `notice_delay_days`.
+	NoticeForbidden bool          `protobuf:"varint,49,opt,name=notice_forbidden,json=noticeForbidden,proto3" json:"notice_forbidden,omitempty"`
+	NoticeDelayDays uint32        `protobuf:"varint,50,opt,name=notice_delay_days,json=noticeDelayDays,proto3" json:"notice_delay_days,omitempty"` // With DISCLOSE: the days for which the law delays that message, up to 3,650.
+	BirthDate       string        `protobuf:"bytes,65,opt,name=birth_date,json=birthDate,proto3" json:"birth_date,omitempty"`                      // With CORRECT_AGE, in the form YYYY-MM-DD. It is not stored.
+	LostUserId      string        `protobuf:"bytes,66,opt,name=lost_user_id,json=lostUserId,proto3" json:"lost_user_id,omitempty"`                 // With RESTORE_ACCESS. Only the pending proposal stores it.
+	Sanction        Sanction_Kind `protobuf:"varint,3,opt,name=sanction,proto3,enum=kith.v1.Sanction_Kind" json:"sanction,omitempty"`              // With SANCTION.
+	Rule            Case_Reason   `protobuf:"varint,35,opt,name=rule,proto3,enum=kith.v1.Case_Reason" json:"rule,omitempty"`                       // With SANCTION: the rule that was broken. Defaults to the case's reason.
+	DurationHours   uint32        `protobuf:"varint,4,opt,name=duration_hours,json=durationHours,proto3" json:"duration_hours,omitempty"`          // With SANCTION. Zero means until it is lifted.
+	RemoveContent   bool          `protobuf:"varint,5,opt,name=remove_content,json=removeContent,proto3" json:"remove_content,omitempty"`          // With SANCTION: also deletes the reported content.
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *CaseDecision) Reset() {
@@ -1447,6 +1451,20 @@ func (x *CaseDecision) GetKeepDeadline() bool {
 		return x.KeepDeadline
 	}
 	return false
+}
+
+func (x *CaseDecision) GetNoticeForbidden() bool {
+	if x != nil {
+		return x.NoticeForbidden
+	}
+	return false
+}
+
+func (x *CaseDecision) GetNoticeDelayDays() uint32 {
+	if x != nil {
+		return x.NoticeDelayDays
+	}
+	return 0
 }
 
 func (x *CaseDecision) GetBirthDate() string {
@@ -1859,7 +1877,7 @@ const file_actors_trust_trust_proto_rawDesc = "" +
 	"\n" +
 	"unverified\x18\x04 \x01(\bR\n" +
 	"unverified\x12\x1c\n" +
-	"\tforwarded\x18( \x01(\bR\tforwarded\"\xb1\x06\n" +
+	"\tforwarded\x18( \x01(\bR\tforwarded\"\x88\a\n" +
 	"\fCaseDecision\x127\n" +
 	"\aoutcome\x18\x01 \x01(\x0e2\x1d.kith.v1.CaseDecision.OutcomeR\aoutcome\x12\x1c\n" +
 	"\tstatement\x18\x02 \x01(\tR\tstatement\x123\n" +
@@ -1869,7 +1887,9 @@ const file_actors_trust_trust_proto_rawDesc = "" +
 	"correction\x12(\n" +
 	"\x05scope\x18. \x01(\v2\x12.kith.v1.HoldScopeR\x05scope\x12\x14\n" +
 	"\x05renew\x18/ \x01(\bR\x05renew\x12#\n" +
-	"\rkeep_deadline\x180 \x01(\bR\fkeepDeadline\x12\x1d\n" +
+	"\rkeep_deadline\x180 \x01(\bR\fkeepDeadline\x12)\n" +
+	"\x10notice_forbidden\x181 \x01(\bR\x0fnoticeForbidden\x12*\n" +
+	"\x11notice_delay_days\x182 \x01(\rR\x0fnoticeDelayDays\x12\x1d\n" +
 	"\n" +
 	"birth_date\x18A \x01(\tR\tbirthDate\x12 \n" +
 	"\flost_user_id\x18B \x01(\tR\n" +

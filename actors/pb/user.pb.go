@@ -39,13 +39,14 @@ type Account struct {
 	FreeAt   int64  `protobuf:"varint,6,opt,name=free_at,json=freeAt,proto3" json:"free_at,omitempty"` // When the user ID becomes available again, in Unix milliseconds.
 	Done     bool   `protobuf:"varint,7,opt,name=done,proto3" json:"done,omitempty"`                   // Whether erasure has deleted all of the user's other rows.
 	Places   uint32 `protobuf:"varint,8,opt,name=places,proto3" json:"places,omitempty"`               // The number of other entities that the erasure was propagated to.
-	UsedAt   int64  `protobuf:"varint,9,opt,name=used_at,json=usedAt,proto3" json:"used_at,omitempty"` // When a device last connected, in Unix milliseconds, rounded down to the day.
+	UsedAt   int64  `protobuf:"varint,9,opt,name=used_at,json=usedAt,proto3" json:"used_at,omitempty"` // When a device last used the account, in Unix milliseconds, rounded down to the day.
 	// The days of inactivity after which the account is deleted. Zero means the server's default.
 	IdleDays     uint32 `protobuf:"varint,10,opt,name=idle_days,json=idleDays,proto3" json:"idle_days,omitempty"`
-	IdleSince    int64  `protobuf:"varint,11,opt,name=idle_since,json=idleSince,proto3" json:"idle_since,omitempty"`         // When AccountIdle was emitted, in Unix milliseconds, or 0 if not since used_at.
-	SuspendedFor string `protobuf:"bytes,12,opt,name=suspended_for,json=suspendedFor,proto3" json:"suspended_for,omitempty"` // The statement of the newest active SUSPENDED sanction, or empty.
-	Limited      bool   `protobuf:"varint,35,opt,name=limited,proto3" json:"limited,omitempty"`                              // Whether the user has an active LIMITED sanction.
-	ActedAt      int64  `protobuf:"varint,13,opt,name=acted_at,json=actedAt,proto3" json:"acted_at,omitempty"`               // Like used_at, for calls by a server key. Also recorded in the security log.
+	IdleSince    int64  `protobuf:"varint,11,opt,name=idle_since,json=idleSince,proto3" json:"idle_since,omitempty"`          // When AccountIdle was last emitted, in Unix milliseconds, or 0 if not since the last use.
+	IdleWarnings uint32 `protobuf:"varint,18,opt,name=idle_warnings,json=idleWarnings,proto3" json:"idle_warnings,omitempty"` // The number of AccountIdle events. Valid only with idle_since.
+	SuspendedFor string `protobuf:"bytes,12,opt,name=suspended_for,json=suspendedFor,proto3" json:"suspended_for,omitempty"`  // The statement of the newest active SUSPENDED sanction, or empty.
+	Limited      bool   `protobuf:"varint,35,opt,name=limited,proto3" json:"limited,omitempty"`                               // Whether the user has an active LIMITED sanction.
+	ActedAt      int64  `protobuf:"varint,13,opt,name=acted_at,json=actedAt,proto3" json:"acted_at,omitempty"`                // Like used_at, for a server key, a calendar feed or the user's bots.
 	// The user ID and seq of the AccountErased event, kept for the tenant's webhook because the log is
 	// deleted before delivery. Without a webhook, they are cleared along with the log.
 	ErasedId  string `protobuf:"bytes,14,opt,name=erased_id,json=erasedId,proto3" json:"erased_id,omitempty"`
@@ -172,6 +173,13 @@ func (x *Account) GetIdleSince() int64 {
 	return 0
 }
 
+func (x *Account) GetIdleWarnings() uint32 {
+	if x != nil {
+		return x.IdleWarnings
+	}
+	return 0
+}
+
 func (x *Account) GetSuspendedFor() string {
 	if x != nil {
 		return x.SuspendedFor
@@ -225,7 +233,7 @@ var File_actors_user_user_proto protoreflect.FileDescriptor
 
 const file_actors_user_user_proto_rawDesc = "" +
 	"\n" +
-	"\x16actors/user/user.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\xaf\x05\n" +
+	"\x16actors/user/user.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\xda\x05\n" +
 	"\aAccount\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1d\n" +
 	"\n" +
@@ -242,7 +250,8 @@ const file_actors_user_user_proto_rawDesc = "" +
 	"\tidle_days\x18\n" +
 	" \x01(\rR\bidleDays\x12\x1d\n" +
 	"\n" +
-	"idle_since\x18\v \x01(\x03R\tidleSince\x12#\n" +
+	"idle_since\x18\v \x01(\x03R\tidleSince\x12)\n" +
+	"\ridle_warnings\x18\x12 \x01(\rB\x04\xb0\xb5\x18\x01R\fidleWarnings\x12#\n" +
 	"\rsuspended_for\x18\f \x01(\tR\fsuspendedFor\x12\x18\n" +
 	"\alimited\x18# \x01(\bR\alimited\x12\x1f\n" +
 	"\bacted_at\x18\r \x01(\x03B\x04\xb0\xb5\x18\x01R\aactedAt\x12!\n" +

@@ -36,6 +36,7 @@ func (m *Account) CloneVT() *Account {
 	r.UsedAt = m.UsedAt
 	r.IdleDays = m.IdleDays
 	r.IdleSince = m.IdleSince
+	r.IdleWarnings = m.IdleWarnings
 	r.SuspendedFor = m.SuspendedFor
 	r.Limited = m.Limited
 	r.ActedAt = m.ActedAt
@@ -107,6 +108,13 @@ func (m *Account) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		dAtA[i] = 0x2
 		i--
 		dAtA[i] = 0x98
+	}
+	if m.IdleWarnings != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.IdleWarnings))
+		i--
+		dAtA[i] = 0x1
+		i--
+		dAtA[i] = 0x90
 	}
 	if m.FoundByNumberByDefault {
 		i--
@@ -280,6 +288,9 @@ func (m *Account) SizeVT() (n int) {
 	}
 	if m.FoundByNumberByDefault {
 		n += 3
+	}
+	if m.IdleWarnings != 0 {
+		n += 2 + protohelpers.SizeOfVarint(uint64(m.IdleWarnings))
 	}
 	if m.Limited {
 		n += 3
@@ -685,6 +696,25 @@ func (m *Account) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.FoundByNumberByDefault = bool(v != 0)
+		case 18:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field IdleWarnings", wireType)
+			}
+			m.IdleWarnings = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.IdleWarnings |= uint32(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		case 35:
 			if wireType != 0 {
 				return fmt.Errorf("proto: wrong wireType = %d for field Limited", wireType)

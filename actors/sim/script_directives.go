@@ -9,6 +9,7 @@ import (
 	"github.com/cockroachdb/datadriven"
 
 	"kith/actors/entity"
+	"kith/actors/pb"
 	"kith/actors/policy"
 )
 
@@ -56,6 +57,34 @@ func (s *Server) RunUntil(end time.Time) error {
 			return err
 		}
 	}
+}
+
+// RunInUse is like RunUntil, but no account is deleted for inactivity. Each one is used as soon as it is warned.
+func (s *Server) RunInUse(end time.Time) error {
+	const step = 7 * 24 * time.Hour // less than the time from the first warning to the deletion
+	for at := s.now; at.Before(end); {
+		at = at.Add(min(step, end.Sub(at)))
+		if err := errors.Join(s.RunUntil(at), s.useWarnedAccounts()); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s *Server) useWarnedAccounts() error {
+	var warned []entity.Caller
+	err := s.Rows().Scan(nil, nil, false, func(key, val []byte) bool {
+		var account pb.Account
+		if table, _ := s.reg.TableOf(key); table == "Account" && account.UnmarshalVT(val) == nil && account.IdleSince != 0 {
+			warned = append(warned, entity.UserCaller(entity.RefOfKey(key).Tenant, account.UserId, ""))
+		}
+		return true
+	})
+	for _, caller := range warned {
+		_, failed := s.Call(&entity.Call{Method: s.reg.ByName("Accounts.RecordUse"), To: caller.Ref(), Caller: caller, Req: &pb.RecordUseRequest{}})
+		err = errors.Join(err, failed)
+	}
+	return err
 }
 
 // Override applies a setting such as "message_ttl=24h" to p, without validating its range.

@@ -40,6 +40,9 @@ func (s *Server) bindName(d *datadriven.TestData, reply proto.Message) {
 	}
 }
 
+// Named returns the value that a script has saved under a name such as "$group".
+func (s *Server) Named(name string) string { return s.names[name] }
+
 func (s *Server) bindNumber(name string, n uint64) {
 	s.names[name], s.print.conversations[n] = strconv.FormatUint(n, 10), name
 }

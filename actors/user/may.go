@@ -34,7 +34,9 @@ var GenderAndInterests = policy.NewBool("gender_and_interests", true, policy.Set
 		"the stored values."})
 
 var foundByNumber = policy.NewBool("found_by_number", false, policy.Setting[bool]{
-	About: "lets anyone find a user by phone number, unless the user restricts it. If false, only the user's contacts can, which prevents enumeration. Turning it on affects only new accounts."})
+	Profiles: map[string]bool{"chatters": true},
+	About: "lets anyone find a user by phone number, unless the user restricts it. If false, only the user's contacts can, which prevents enumeration. " +
+		"Turning it on affects only new accounts. The chatters profile promises to tell users when a contact registers."})
 
 // MemberDirectory reports whether users can find each other by name.
 var MemberDirectory = policy.NewBool("member_directory", false, policy.Setting[bool]{

@@ -20,7 +20,7 @@ import (
 //  3. Reading the body, if MaxBodyBytes is set.
 //  4. The tenant's rate limit per user, if step 1 or 2 has set Exchange.Caller.
 //  5. The checks for signed-out devices and unmet requirements, if Rules is set.
-//  6. Serve.
+//  6. Serve. If Exchange.Caller is then a user, the request counts as use of their account.
 //
 // A route without a caller is public, and must limit its own request rate if it does costly work.
 type Route struct {
@@ -94,7 +94,7 @@ func (s *Server) newRoute(r Route, rules *entity.Method) *route {
 	if len(r.Methods) == 0 {
 		r.Methods = []string{fasthttp.MethodGet, fasthttp.MethodHead}
 	}
-	chain, authenticated := r.Serve, rules != nil && !rules.Open
+	chain, authenticated := s.withActivity(r.Serve), rules != nil && !rules.Open
 	if authenticated {
 		chain = s.withRegistration(chain)
 	}

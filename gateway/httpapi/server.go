@@ -19,10 +19,11 @@ import (
 	"kith/actors/entity"
 	"kith/actors/invoke"
 	"kith/actors/policy"
+	"kith/gateway/activity"
 	"kith/gateway/ratelimit"
 )
 
-// Deps contains the dependencies of a Server. Only Page is optional.
+// Deps contains the dependencies of a Server. Only Page and Activity are optional.
 type Deps struct {
 	Registry  *entity.Registry
 	Submitter invoke.Submitter
@@ -32,6 +33,7 @@ type Deps struct {
 	Requests  *ratelimit.Requests                     // shared with WebSocket sessions
 	SignOuts  func(entity.Caller) uint32              // returns a counter that changes whenever one of the user's devices is signed out
 	Now       func() time.Time                        // clock for rate limits
+	Activity  *activity.Recorder
 	Metrics   prometheus.Registerer
 	Log       *slog.Logger
 	Page      fs.FS // web client files; nil disables the web client
@@ -57,6 +59,7 @@ type Server struct {
 	connect       *entity.Method // Devices.Connect
 	registrations *ratelimit.Cache[device, registration]
 	signOuts      func(entity.Caller) uint32
+	activity      *activity.Recorder
 	metrics       *metrics
 	mounting      sync.Mutex // held while routes is replaced
 	routes        atomic.Pointer[routeTable]
@@ -76,6 +79,7 @@ func New(cfg Config, deps Deps) (*Server, error) {
 		cfg: cfg, registry: deps.Registry, submitter: deps.Submitter, tokens: deps.Tokens, policy: deps.Policy,
 		handlers: map[string]Handler{}, tenant: deps.Tenant, now: deps.Now, log: deps.Log, connect: deps.Registry.ByName(connectName),
 		requests: deps.Requests, registrations: ratelimit.NewCache[device, registration](maxRegistrations), signOuts: deps.SignOuts,
+		activity: deps.Activity,
 	}
 	if s.connect == nil {
 		return nil, fmt.Errorf("no feature provides the method %s, which registers users", connectName)

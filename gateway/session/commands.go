@@ -47,7 +47,11 @@ func (s *Session) Refuse(large *wire.OversizeError) {
 func (s *Session) command(cmd *protocol.Command) bool {
 	switch {
 	case wire.IsPong(cmd):
-		return s.pong()
+		open := s.pong()
+		if open {
+			s.recordUse()
+		}
+		return open
 	case cmd.Connect != nil:
 		s.connect(cmd)
 		return true // If connect closed the session, the next command detects it.
@@ -59,6 +63,7 @@ func (s *Session) command(cmd *protocol.Command) bool {
 		return false
 	case connected:
 		s.mu.Unlock()
+		s.recordUse()
 		s.run(cmd)
 		return true
 	}
@@ -101,6 +106,9 @@ func (s *Session) pong() bool {
 	}
 	return true
 }
+
+// recordUse counts a command or a pong as use of the account, because a connection can stay open for months.
+func (s *Session) recordUse() { s.used = s.hub.Activity.RecordSince(s.used, s.caller) }
 
 // countRefusal records a rate-limited request. At maxRefusals, it closes the session and returns false.
 // The caller holds mu.

@@ -9,6 +9,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/policy"
+	"kith/gateway/activity"
 	"kith/gateway/auth"
 	"kith/gateway/ratelimit"
 )
@@ -75,6 +76,9 @@ type Config struct {
 	// Requests is the per-user rate limiter. Share it with the HTTP API so that each user has a single
 	// budget. If it is nil, the hub creates its own.
 	Requests *ratelimit.Requests
+
+	// Activity records the use of open connections. It can be set on the Hub until Serve is called.
+	Activity *activity.Recorder
 
 	// AuthTimeout is how long a new connection has to send its connect command. The tenant is unknown
 	// until then, so set it to the largest auth_timeout of any tenant. Default: 5 seconds.

@@ -129,6 +129,7 @@ func (s *Session) identify(caller entity.Caller, pol *policy.Policy, dialect wir
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.caller, s.policy, s.dialect = caller, pol, dialect
+	s.used = s.hub.Activity.Now() // Devices.Connect records this use.
 	s.out.budget = OutQueueBytes.Of(pol)
 	return s.state == connecting
 }

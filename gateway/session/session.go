@@ -10,6 +10,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/policy"
+	"kith/gateway/activity"
 	"kith/gateway/auth"
 	"kith/gateway/wire"
 )
@@ -50,6 +51,7 @@ type Session struct {
 	caller entity.Caller  // does not change once the state is connecting
 	policy *policy.Policy // as of the connect command; see currentPolicy
 	out    queue
+	used   activity.Mark // only the event loop accesses it once the state is connected
 
 	own      channel          // the user's own log
 	channels []channel        // all other non-compact channels, sorted by id

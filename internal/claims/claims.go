@@ -22,8 +22,8 @@ type Status string
 const (
 	Missing  Status = "missing"  // the feature or its proof does not exist
 	Operator Status = "operator" // only the operator can keep the promise
-	Config   Status = "config"   // kith policy check evaluates it on a running server
-	Test     Status = "test"     // a test passes under each profile, and fails with each fault
+	Config   Status = "config"   // it depends on the configuration, which kith policy check evaluates
+	Test     Status = "test"     // a test passes with each profile's defaults, and fails with each fault
 	None     Status = "none"     // the sentences promise nothing
 )
 
@@ -42,11 +42,18 @@ type Claim struct {
 	// Test names the Go test or the browser test file of a tested claim. If it is empty, the test is the script
 	// testdata/ID.txt.
 	Test string
-	// Faults lists deliberate bugs and changed settings. Each one must make the test fail.
+	// Faults lists deliberate bugs and changed settings. Each one must make the test fail. A claim without
+	// faults has no test.
 	Faults []string
 	// Requires lists the policy values that the claim depends on, such as "nearby=true". It omits those that a
 	// server already enforces at startup.
 	Requires []string
+	// Settings lists what the operator must configure or turn on in addition to the profile, such as "translator" or
+	// "policy.sponsored_messages". The test may change nothing else, and the claim's status must be Config.
+	Settings []string
+	// Choices lists the methods with which the claim's script changes a user's settings, such as "Privacy.Set". The
+	// script may call no other method that is declared as a setting.
+	Choices []string
 }
 
 //go:embed claims.toml

@@ -22,7 +22,8 @@ const (
 var sections = map[claims.Status]string{
 	claims.Missing:  "Missing\n\nDo not publish these promises without reading what is missing.",
 	claims.Operator: "Duties of the operator\n\nSoftware cannot keep these promises for you.",
-	claims.Config:   "Checked on your server\n\n`kith policy check` evaluates these claims.",
+	claims.Config: "Checked on your server\n\n`kith policy check` evaluates these claims. A claim that needs settings is also tested, with those\n" +
+		"settings added to the profile.",
 	claims.Test: "Tested\n\nUnless a claim names a test, its test is the script with its name in `internal/claims/testdata`. The fault `drop`\n" +
 		"discards a method's changes, `keep` prevents the deletion of a table's rows, `freeze` prevents sweeps from changing them, and `bug`\n" +
 		"adds a hook that misuses data.",
@@ -73,7 +74,13 @@ func countsTable() string {
 
 func claimRow(c claims.Claim) string {
 	text := strings.TrimSpace(c.Text + " " + c.Note)
-	if c.Status == claims.Test {
+	if len(c.Settings) > 0 {
+		text += fmt.Sprintf(" **Needs `%s`.**", strings.Join(c.Settings, "`, `"))
+	}
+	if len(c.Choices) > 0 {
+		text += fmt.Sprintf(" Users call `%s`.", strings.Join(c.Choices, "`, `"))
+	}
+	if len(c.Faults) > 0 {
 		text += fmt.Sprintf(" %s detects `%s`.", cmp.Or(c.Test, "The script"), strings.Join(c.Faults, "`, `"))
 	}
 	var sources []string

@@ -3,6 +3,8 @@ package claims_test
 import (
 	"archive/zip"
 	"bytes"
+	"cmp"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -16,6 +18,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/feature"
+	"kith/actors/pb"
 	"kith/actors/policy"
 	"kith/actors/sim"
 	"kith/internal/claims"
@@ -36,13 +39,20 @@ import (
 // in a reply. There are more directives:
 //
 //	include staff     runs testdata/setup/staff.txt
-//	set premium=true  overrides policy keys, to turn on an optional feature
+//	enable premium    turns on one of the claim's settings; nothing else can change the profile's defaults
+//	if bots           skips the directives up to "end" if the profile turns that key off
+//	crowd $group 500  adds this many users to a chat; an optional third argument is the time that then passes
+//	audience 500      adds this many users to the audience of the first campaign
+//	stay              keeps all accounts in use during each later "expires"
 //	rows              prints each stored row as [Table], its key and its value
 //	export ann        prints the JSON files of a user's data export
 //	rows Log Member   is like rows, but omits these tables
+//	mark              remembers the rows
+//	changes           is like rows, but prints only those that were written since the mark
 //	reads             prints the rows that the previous query read
 //	expires TEXT 48h  prints "on time" if TEXT leaves the rows after a duration, or after a policy key's value; an
-//	                  optional third argument is the allowed delay. It does not advance the script's clock.
+//	                  optional third argument is the allowed delay. Of two keys with a comma between them, the shorter
+//	                  applies. It does not advance the script's clock.
 //
 // A fault has one of these forms:
 //
@@ -58,13 +68,13 @@ func TestScripts(t *testing.T) {
 	reg, err := entity.New(feature.All...)
 	must(t, err)
 	for _, c := range claims.All() {
-		if c.Status != claims.Test || c.Test != "" {
+		if len(c.Faults) == 0 || c.Test != "" {
 			continue
 		}
 		t.Run(c.ID, func(t *testing.T) {
 			claimstest.Prove(t, func(t *testing.T, profile, fault string) error {
 				reg := registryWith(t, reg, fault)
-				s := &script{Server: sim.NewServer(reg), t: t, reg: reg, fault: fault, fields: map[string]string{}}
+				s := &script{Server: sim.NewServer(reg), t: t, reg: reg, claim: c, fault: fault, fields: map[string]string{}}
 				p, _ := policy.Profile(profile)
 				s.SetPolicy(p)
 				s.QueryRows = recordingReader{s.Rows(), &s.reads}
@@ -81,9 +91,12 @@ type script struct {
 	*sim.Server
 	t        *testing.T
 	reg      *entity.Registry
+	claim    claims.Claim
 	fault    string
 	fields   map[string]string // the values of @name
 	reads    strings.Builder   // the rows that the previous query read
+	inUse    bool              // see the directive stay
+	marked   string            // the rows at the last mark
 	requests int               // the last request ID
 }
 
@@ -123,8 +136,17 @@ var (
 func (s *script) run(name string) error {
 	text, err := os.ReadFile("testdata/" + name + ".txt")
 	must(s.t, err)
+	skipping := false
 	for _, match := range directivePattern.FindAllStringSubmatch(string(text), -1) {
 		line, expected := match[1], match[2]
+		if key, ok := strings.CutPrefix(line, "if "); ok {
+			skipping = policy.KeyOf(key).In(s.Policy().Name) == false
+			continue
+		}
+		if skipping || line == "end" {
+			skipping = line != "end"
+			continue
+		}
 		out := s.do(line)
 		if s.fault == "" && strings.HasPrefix(out, "refused") && !strings.Contains(expected, "+ refused") {
 			s.t.Fatalf("%s\n%s", line, out)
@@ -143,13 +165,20 @@ func (s *script) do(line string) string {
 	switch directive, arg, _ := strings.Cut(line, " "); directive {
 	case "include":
 		must(s.t, s.run("setup/"+arg))
-	case "set":
-		for setting := range strings.FieldsSeq(arg) {
-			must(s.t, sim.Override(s.Policy(), setting))
-		}
-		s.injectFault()
+	case "enable":
+		s.enable(arg)
+	case "stay":
+		s.inUse = true
+	case "audience":
+		s.audience(arg)
+	case "crowd":
+		s.crowd(strings.Fields(arg))
 	case "rows":
 		return s.rows(s.Server, strings.Fields(arg)...)
+	case "mark":
+		s.marked = s.rows(s.Server)
+	case "changes":
+		return strings.Join(slices.DeleteFunc(strings.Split(s.rows(s.Server), "\n["), func(row string) bool { return strings.Contains(s.marked, row) }), "\n[")
 	case "reads":
 		return s.reads.String()
 	case "expires":
@@ -162,8 +191,84 @@ func (s *script) do(line string) string {
 	return ""
 }
 
+// enable turns on a setting. A script has no services, so it sets what a server derives from their configuration.
+func (s *script) enable(setting string) {
+	claimstest.RequireNamed(s.t, setting)
+	if setting == "assistants" {
+		_, err := s.Do("assistants ask", "")
+		must(s.t, err)
+		return
+	}
+	derived := map[string]string{"translator": "translates", "transcriber": "transcribes"}
+	must(s.t, sim.Override(s.Policy(), cmp.Or(derived[setting], strings.TrimPrefix(setting, "policy."))+"=true"))
+}
+
+// crowd adds users to a chat.
+func (s *script) crowd(args []string) {
+	id, err := strconv.ParseUint(s.Named(args[0]), 10, 64)
+	must(s.t, err)
+	s.callAsCrowd(args[1], func(int) entity.Message { return &pb.JoinRequest{ConversationId: id} })
+	if len(args) > 2 {
+		s.withoutFault(func() { must(s.t, s.RunUntil(s.Now().Add(s.duration(args[2])))) })
+	}
+}
+
+// audience gives users phone numbers, and adds them to the audience of the first campaign.
+func (s *script) audience(size string) {
+	const firstNumber, hashesPerCall = 4915200000000, 100
+	var hashes []string
+	s.callAsCrowd(size, func(i int) entity.Message {
+		hashes = append(hashes, fmt.Sprintf(`"%x"`, sha256.Sum256(fmt.Appendf(nil, "+%d", firstNumber+i))))
+		return &pb.ConnectDeviceRequest{PhoneNumber: uint64(firstNumber + i), IssuedAt: 100}
+	})
+	for batch := range slices.Chunk(hashes, hashesPerCall) {
+		s.call("app/server Campaigns.AddAudience | id:1 hashes:[" + strings.Join(batch, ",") + "]")
+	}
+}
+
+// callAsCrowd makes one call for each of size users. It is much faster than a directive for each.
+func (s *script) callAsCrowd(size string, request func(i int) entity.Message) {
+	n, err := strconv.Atoi(size)
+	must(s.t, err)
+	s.withoutFault(func() {
+		for i := range n {
+			call, refused := s.reg.NewInternalCall(entity.UserCaller(1, fmt.Sprint("user", i), "phone"), request(i))
+			if refused != nil {
+				s.t.Fatal(refused)
+			}
+			out, err := s.Call(call)
+			if err != nil || out.Err != nil {
+				s.t.Fatal(err, out.Err)
+			}
+		}
+	})
+}
+
+// withoutFault runs setup that the fault need not affect. A fault turns off the entities' caches.
+func (s *script) withoutFault(setUp func()) {
+	tamper := s.Tamper
+	s.Tamper = nil
+	setUp()
+	s.Tamper = tamper
+}
+
+// requireDefaults stops the test if a directive of package sim would change the policy, or a user's setting that the
+// claim does not name.
+func (s *script) requireDefaults(words []string) {
+	if len(words) < 2 || words[0] == "advance" || words[0] == "outside" {
+		return
+	}
+	switch m := s.reg.ByName(words[1]); {
+	case m == nil:
+		s.t.Fatalf("a claim's script cannot use the directive %s", words[0])
+	case m.Setting && !slices.Contains(s.claim.Choices, m.Name):
+		s.t.Fatalf("the script calls %s, which the claim does not name; use the user's default, or add it to choices", m.Name)
+	}
+}
+
 func (s *script) call(line string) string {
 	line, request, _ := strings.Cut(line, " | ")
+	s.requireDefaults(strings.Fields(line))
 	for name, value := range s.fields {
 		request = strings.ReplaceAll(request, "@"+name, value)
 	}
@@ -203,9 +308,13 @@ func (s *script) expires(args []string) string {
 	}
 	text, err := strconv.Unquote(`"` + args[0] + `"`)
 	must(s.t, err)
+	runUntil := fork.RunUntil
+	if s.inUse {
+		runUntil = fork.RunInUse
+	}
 	storedAfter := func(d time.Duration) bool {
-		must(s.t, fork.RunUntil(s.Now().Add(d)))
-		return strings.Contains(s.rows(fork), text)
+		must(s.t, runUntil(s.Now().Add(d)))
+		return hasRow(s.rows(fork), text)
 	}
 	switch {
 	case ttl == policy.Unlimited && storedAfter(forever):
@@ -217,8 +326,23 @@ func (s *script) expires(args []string) string {
 	return "on time"
 }
 
+// hasRow reports whether the output of rows contains text. A text that starts with "[Table]" matches only that table.
+func hasRow(rows, text string) bool {
+	table, part, ok := strings.Cut(text, "]")
+	if !ok {
+		return strings.Contains(rows, text)
+	}
+	return slices.ContainsFunc(strings.Split("\n"+rows, "\n["), func(row string) bool {
+		return strings.HasPrefix(row, table[1:]+"]") && strings.Contains(row, part)
+	})
+}
+
 // duration parses a duration, or returns a policy key's value in the unchanged profile.
 func (s *script) duration(text string) time.Duration {
+	if first, rest, ok := strings.Cut(text, ","); ok {
+		limits := slices.DeleteFunc([]time.Duration{s.duration(first), s.duration(rest)}, func(d time.Duration) bool { return d == policy.Unlimited })
+		return slices.Min(limits)
+	}
 	if key := policy.KeyOf(text); key != nil {
 		return key.In(s.Policy().Name).(time.Duration)
 	}

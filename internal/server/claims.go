@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"kith/actors/entity"
+	"kith/actors/policy"
 	"kith/actors/trust"
 	"kith/internal/claims"
 	"kith/internal/doctor"
@@ -42,7 +43,12 @@ func (n *Node) checkPolicy(_ string, req doctor.Request) (PolicyReport, error) {
 }
 
 func (d diagnosis) checkClaim(c claims.Claim) (all findings) {
-	if c.Status == claims.Config {
+	for _, setting := range c.Settings {
+		if !d.hasSetting(setting) { // A feature that is off harms no user, so this is not a failure.
+			all = append(all, doctor.Warning.Findingf("This needs %s, which is not configured.", setting).WithFix("Configure it, or remove this claim from your policy. See /docs/claims."))
+		}
+	}
+	if c.Status == claims.Config && len(c.Settings) == 0 {
 		var cancel context.CancelFunc
 		d.ctx, cancel = context.WithTimeout(d.HTTP.Context(), doctor.Timeout)
 		defer cancel()
@@ -57,6 +63,31 @@ func (d diagnosis) checkClaim(c claims.Claim) (all findings) {
 		}
 	}
 	return all
+}
+
+// hasSetting reports whether one of a claim's settings is configured or turned on.
+func (d diagnosis) hasSetting(name string) bool {
+	settings, p := settingsOf(d.tenant), d.tenant.Policy
+	if key, ok := strings.CutPrefix(name, "policy."); ok {
+		return policy.KeyOf(key).Value(p) == true
+	}
+	isSet, known := map[string]bool{
+		"accounts":                 settings.Accounts == "kith",
+		"sign_in.mail":             settings.SignIn.Mail.Server != "",
+		"sign_in.phone.calls_from": settings.SignIn.Phone.CallsFrom != "",
+		"sign_in.providers":        len(settings.SignIn.Providers) > 0,
+		"assistants":               len(p.Assistants) > 0,
+		"review":                   len(settings.Review.Rules) > 0 || settings.Review.Moderation.URL != "" || settings.Review.Webhook.URL != "",
+		"translator":               settings.Translator.URL != "",
+		"transcriber":              settings.Transcriber.URL != "",
+		"premium":                  settings.Premium.Enabled,
+		"region":                   d.Config.Region != "",
+		"processors":               d.Config.Region != "", // A server with a region does not start unless its processors have one.
+	}[name]
+	if !known {
+		panic("server: no check for the setting " + name)
+	}
+	return isSet
 }
 
 func (d diagnosis) checkConfigClaim(id string) findings {
@@ -88,8 +119,7 @@ func (d diagnosis) checkConfigClaim(id string) findings {
 	case "terms":
 		return failUnless(settings.Terms != "", "Users see only Kith's built-in privacy notice.", "Set terms. See /docs/people.")
 	case "review-rules":
-		reviewed := len(settings.Review.Rules) > 0 || settings.Review.Moderation.URL != "" || settings.Review.Webhook.URL != ""
-		return failUnless(reviewed || len(d.tenant.Policy.Assistants) == 0, "Questions and answers are not reviewed.", "Set review. See /docs/assistants.")
+		return failUnless(d.hasSetting("review") || len(d.tenant.Policy.Assistants) == 0, "Questions and answers are not reviewed.", "Set review. See /docs/assistants.")
 	}
 	panic("server: no check for the claim " + id)
 }

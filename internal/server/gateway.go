@@ -18,6 +18,7 @@ import (
 	"kith/actors/entity"
 	"kith/actors/policy"
 	"kith/actors/tenancy"
+	"kith/gateway/activity"
 	"kith/gateway/certs"
 	"kith/gateway/httpapi"
 	"kith/gateway/ratelimit"
@@ -90,6 +91,7 @@ func (g *Gateway) openSessions() error {
 	if g.tracer, err = tracing.New(g.Config.Tracing, "kith-gateway", g.Cluster.Name(), g.Log); err != nil {
 		return err
 	}
+	g.hub.Activity = activity.NewRecorder(registry, g.Cluster, g.Cluster.Now)
 	g.hub.Serve(gatewayBackend{g.Cluster, g.Tenants, g.tracer.Sample(g.Cluster.Submit)}, g.newVerifier())
 	g.metering = metering.New(metering.Deps{
 		Registry: registry, Node: g.Cluster, NodeName: "gateway/" + g.Cluster.Name(), Tenants: g.Tenants, Now: g.Cluster.Now, RateNow: monotonicNow,

@@ -18,6 +18,7 @@ import (
 
 	"kith/actors/cluster"
 	"kith/actors/entity"
+	"kith/gateway/activity"
 	"kith/gateway/auth"
 	"kith/gateway/certs"
 	"kith/gateway/httpapi"
@@ -65,6 +66,7 @@ func (n *Node) openClients() error {
 	n.Verifier.Latest, n.Verifier.OnPersonalID = n.Host.MaxNow, n.personalIDs
 	// Cache verified tokens, which clients reuse across HTTP requests and WebSocket connections.
 	n.tokens = auth.NewCache(n.Verifier, auth.DefaultCacheSize)
+	hub.Activity = activity.NewRecorder(registry, n.Host, n.Host.Now)
 	hub.Serve(backend{n.Host, n.tracer.Sample(n.Host.SubmitLocal), n.Files}, monotonicVerifier{n.tokens, n.Host.Now})
 	proxies, err := ratelimit.ParseProxies(n.Config.TrustedProxies)
 	if err != nil {
@@ -83,7 +85,7 @@ func (n *Node) openClients() error {
 		Registry: registry, Submitter: backend{n.Host, n.tracer.Sample(n.submitUnlessSuspended), n.Files}, Tokens: n.tokens, Requests: n.requests, SignOuts: hub.SignOuts,
 		Policy: n.Tenants.Policy, Now: monotonicNow, Metrics: n.Metrics, Log: n.Log, Page: page, Map: n.Config.Map,
 		Connect: n.Config.Calls.LiveKit.Origins(),
-		Tenant:  n.Host.Tenant,
+		Tenant:  n.Host.Tenant, Activity: hub.Activity,
 	})
 	for _, s := range n.services {
 		if s.Mount != nil && err == nil {

@@ -87,13 +87,12 @@ func tablesWithTTL() map[string]bool {
 func (r expiringRow) check(t *testing.T, promised, actual policy.Policy) error {
 	const sweepDelay = time.Hour + time.Minute
 	s := r.server.Fork()
-	policy.KeyOf("idle_account_ttl").Set(&actual, policy.Unlimited) // Erasing the account would delete the row early.
 	s.SetPolicy(actual)
 	if err := s.Sweep(entity.RefOfKey(r.key)); err != nil {
 		t.Fatal(err)
 	}
 	existsAt := func(at time.Time) bool {
-		if err := s.RunUntil(at); err != nil {
+		if err := s.RunInUse(at); err != nil { // Erasing an account would delete the row early.
 			t.Fatal(err)
 		}
 		_, ok, _ := s.Rows().Get(r.key) // In-memory reads never fail.

@@ -124,7 +124,12 @@ func TestClock_RestoreRestartsWaits(t *testing.T) {
 	for name, s := range map[string]*server{"leaving": leaving, "idle": idle} {
 		s.Restored = s.Now().Add(month).Unix()
 		for _, want := range []bool{false, true} {
-			if s.moveTime(month); s.isErased(ann) != want {
+			s.moveTime(month)
+			if want && name == "idle" { // The last two warnings.
+				s.moveTime(month)
+				s.moveTime(month)
+			}
+			if s.isErased(ann) != want {
 				t.Errorf("who was %s is erased: %t, want %t", name, !want, want)
 			}
 		}

@@ -90,3 +90,17 @@ func TestPush_WithdrawnConsentSendsLastAlert(t *testing.T) {
 		}
 	}
 }
+
+func TestPush_WarnsOfInactivity(t *testing.T) {
+	t.Parallel()
+	const day = 24 * time.Hour
+	p := newPushFixture(t)
+	p.run("bob", "Push.SetSettings", "settings {off: true}")
+	p.run("bob", "Accounts.SetIdleDays", "days: 91")
+	for _, wait := range []time.Duration{61 * day, 23 * day, 6 * day} {
+		p.moveTime(wait - day)
+		p.want("a day before a warning")
+		p.moveTime(day)
+		p.want("a warning", "|Your account will be deleted soon. Open the app to keep it.")
+	}
+}

@@ -50,7 +50,9 @@ func TestWebhooks_ReportIdleAccounts(t *testing.T) {
 		s.SetLimit("idle_account_ttl", month)
 		s.CallInternal(ann, "Devices.Connect", &pb.ConnectDeviceRequest{})
 		for _, want := range []string{"account.idle annabel", "account.erased annabel"} {
-			s.moveTime(month * 6 / 10)
+			if err := s.RunUntil(s.Now().Add(month * 6 / 10)); err != nil {
+				t.Fatal(err)
+			}
 			var shown []string
 			for seq := range uint64(10) {
 				if got := s.CallInternal(ann, "Webhooks.ShowAccount", &pb.ShowAccountWebhookRequest{Seq: seq}).Reply.(*pb.ShowWebhookResponse); got.Event != nil {
@@ -61,7 +63,8 @@ func TestWebhooks_ReportIdleAccounts(t *testing.T) {
 				t.Errorf("the webhook gets %q, want %q", got, want)
 			}
 		}
-		if rows := s.CountRowsWith("annabel"); (rows > 0) != followed {
+		const joinAndLeave = 2 // The events of the service chat that had the warnings. They expire later.
+		if rows := s.CountRowsWith("annabel"); (rows > joinAndLeave) != followed {
 			t.Errorf("with a webhook: %v; %d rows have the id", followed, rows)
 		}
 	}

@@ -20,8 +20,10 @@ import (
 )
 
 // startWithFault starts a server on which ann and bob are adults. fault is a mutant or a setting of the tenant.
+// The claim must name each setting in set.
 func startWithFault(t *testing.T, profile, fault string, set ...string) *testServer {
 	t.Helper()
+	claimstest.RequireNamed(t, set...)
 	set = append(set, "tenants.demo.profile="+profile)
 	if strings.Contains(fault, "=") {
 		set, fault = append(set, "tenants.demo."+fault), ""
@@ -234,8 +236,11 @@ func TestClaims_Passwords(t *testing.T) {
 func TestClaims_Cookies(t *testing.T) {
 	beginClaimTest(t)
 	claimstest.Prove(t, func(t *testing.T, profile, fault string) error {
-		s := startWithFault(t, profile, fault, "tenants.demo.accounts=kith", "tenants.demo.policy.password_sign_up=true")
-		signedIn := s.Post(t, "SignIn.Finish", fmt.Sprintf(passwordSignIn, 1, true, hiddenText)).Want(t, 200, "created")
+		s := startWithFault(t, profile, fault, "tenants.demo.accounts=kith")
+		ann := s.clientFor(t, "ann") // These profiles have no sign-up with a password.
+		ann.call("Profiles.ClaimName", `{"request_id":"1","username":"gardener"}`)
+		ann.call("Credentials.SetPassword", `{"password":%q}`, hiddenText)
+		signedIn := s.Post(t, "SignIn.Finish", fmt.Sprintf(passwordSignIn, 1, false, hiddenText)).Want(t, 200, "access_token")
 		if got := append(s.Get(t, "/").Want(t, 200, "").Cookies(), signedIn.Cookies()...); len(got) != 1 || got[0].Path != "/v1/SignIn.Refresh" {
 			return fmt.Errorf("cookies = %v, want only the session's", got)
 		}
@@ -259,7 +264,7 @@ func TestPolicyCheck_ReportsBrokenClaims(t *testing.T) {
 		"kaliu":    {"failed config tls", "failed config region-china", "failed config review-rules", "ok config encryption-at-rest", "ok config deadlines", "!failed test"},
 		"baba":     {"failed test encrypted-directs", "Restore encrypt_directs=true", "failed config transfers", "failed config contact", "breaks some claims"},
 		"easemob":  {"failed config backups", "failed config email", "failed config terms", "manual operator no-sale"},
-		"chatters": {"failed config split-key", "failed config phone-sign-in", "!warning missing", "Claims of chatters:"},
+		"chatters": {"failed config split-key", "failed config phone-sign-in", "warning missing call-log", "needs policy.sponsored_messages", "Claims of chatters:"},
 	} {
 		wantContains(t, tenant, s.checkPolicy(tenant), want...)
 	}

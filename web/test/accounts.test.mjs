@@ -467,8 +467,10 @@ withAccounts('an account is made, told and suspended by the back end of an app',
   await dan.enters({ 'Email or username': access_token });
   await dan.page.getByRole('link', { name: 'Order 17' }).click();
   await dan.looksAt('System');
+  await server.call(access_token, 'Privacy.Set', { act: 'SEND_MESSAGE', audience: 'CONTACTS' });
   await dan.goes('#/settings/security');
   await dan.sees('Users.Token · by “shop”');
+  await dan.looksAt('Settings changed');
   await server.call(key, 'Users.Suspend', { user_id: 'dan', reason: 'Too many returns' });
   await dan.press('Export data');
   await dan.looksAt('Too many returns');

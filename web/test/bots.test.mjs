@@ -195,4 +195,7 @@ async function useInGroup(fixture, ann, bot) {
   await button(sheet, 'Make admin').click();
   await page.getByText('has access to messages').waitFor();
   await fixture.screenshot(ann, 'bots-members');
+  await page.goBack();
+  await ann.log.getByText(/can read all messages in this group/).waitFor();
+  await fixture.screenshot(ann, 'bots-promoted');
 }

@@ -5,7 +5,7 @@ import { readFileSync } from 'node:fs';
 import { browserTest } from './browser-test.mjs';
 import { answersCall, callIsOver, callPair, callScreen, callUser, startsCall } from './calls-fixture.mjs';
 import { attaches, button, choosesInChatMenu, confirms, goes, picksFiles, setsTimer } from './encryption-actions.mjs';
-import { deviceIs, encryptionSettings } from './encryption-fixture.mjs';
+import { deviceIs } from './encryption-fixture.mjs';
 import { until } from './fixture.mjs';
 import { sampleImage } from './samples.mjs';
 import { Server } from './server.mjs';
@@ -22,15 +22,15 @@ const faults = {
 };
 
 /**
- * claimTest is like claimstest.Prove in Go, for a claim with one profile. `prepare` returns the user whose browser gets
- * the faults, and a function that returns a description if it sees the promise broken.
+ * claimTest is like claimstest.Prove in Go, for a claim with one profile and no settings. `prepare` returns the user whose
+ * browser gets the faults, and a function that returns a description if it sees the promise broken.
  */
-function claimTest(id, settings, prepare) {
+function claimTest(id, prepare) {
   const claim = claims.find((text) => text.includes(`id = "${id}"`));
   const profiles = claim.match(/(?<=^sources\.)\w+/gm);
   assert.equal(profiles.length, 1);
   browserTest(`${id}: the claim holds under ${profiles}, and each fault breaks it`, async (fixture, t) => {
-    fixture.server = await Server.start(`tenants.demo.profile=${profiles}`, ...settings);
+    fixture.server = await Server.startWithDefaults(profiles[0]);
     const [{ page }, observe] = await prepare(fixture);
     assert.equal(await observe(), undefined);
     for (const fault of JSON.parse(claim.match(/^faults = (.*)/m)[1])) {
@@ -49,7 +49,7 @@ function claimTest(id, settings, prepare) {
   });
 }
 
-claimTest('calls-and-passport', encryptionSettings, async (fixture) => {
+claimTest('calls-and-passport', async (fixture) => {
   const { ann, bob, talk } = await callPair(fixture);
   for (const person of [ann, bob]) await deviceIs(person, 'ready');
   // To listen in, a server must replace the fingerprint of Bob's certificate.
@@ -101,7 +101,7 @@ claimTest('calls-and-passport', encryptionSettings, async (fixture) => {
   ];
 });
 
-claimTest('covered-media', encryptionSettings, async (fixture) => {
+claimTest('covered-media', async (fixture) => {
   const [ann, bob] = [await fixture.person('Ann'), await fixture.person('Bob')];
   for (const person of [ann, bob]) await deviceIs(person, 'ready');
   await fixture.direct(ann, bob);
@@ -120,7 +120,7 @@ claimTest('covered-media', encryptionSettings, async (fixture) => {
   return [bob, observe];
 });
 
-claimTest('device-permissions', [], async (fixture) => {
+claimTest('device-permissions', async (fixture) => {
   const { server, number } = fixture;
   for (const id of ['ann', 'bob'])
     await server.call(server.token(`${id}-${number}`, 'another'), 'Ages.Declare', {

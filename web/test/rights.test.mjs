@@ -49,7 +49,7 @@ async function answerAccessRequest(fixture, ann, pia) {
 
 async function answerObjection(fixture, ann, pia) {
   await goTo(ann.page, '#/settings/privacy');
-  await ann.page.getByRole('region', { name: 'Your data' }).waitFor();
+  await ann.page.getByRole('heading', { name: 'Privacy', level: 1 }).waitFor();
   await sendRequest(fixture, ann, 'Object to processing', 'Stop using my data for recommendations.');
   await ann.page.keyboard.press('Escape');
   await goTo(pia.page, `#/staff/${(await ann.call('Cases.Mine', {})).cases.find((c) => c.state === 'OPEN').id}`);
@@ -101,8 +101,15 @@ async function holdAndDisclose(fixture, ann, pia, pat) {
   await approve(2);
   const hold = page.getByRole('region', { name: 'Legal hold' });
   await hold.getByText('2020-03-01 – 2020-03-31').waitFor();
-  await decide(page, 'Disclose', 'Disclose under order 17.');
+  await decide(page, 'Disclose', 'Disclose under order 17.', async (form) => {
+    await form.getByText('The user is notified').waitFor();
+    await fixture.screenshot(pia, 'rights-disclose');
+  });
   await approve(4);
+  await goTo(ann.page, '#/');
+  await ann.opens('Service Notifications');
+  await ann.log.getByText('Your data was disclosed under a legal order').waitFor();
+  await fixture.screenshot(ann, 'rights-disclosure-notice');
   await hold
     .getByText(
       createHash('sha256')

@@ -19,16 +19,28 @@ const variable = (setting) => [
   setting.split('=')[1],
 ];
 
+/** The tenant of most tests. */
+const testTenant = [
+  'tenants.demo.profile=dev',
+  'tenants.demo.policy.link_previews=false', // Tests must not reach the internet.
+  'tenants.demo.policy.end_to_end_encryption=false', // Each page would compile 8 MB of WebAssembly.
+];
+
 export class Server {
   /** start starts a server. settings are those of `kith serve --set`. */
   static start(...settings) {
     return Server.startIn(undefined, settings);
   }
 
+  /** startWithDefaults starts a server whose tenant has a profile and no other settings. */
+  static startWithDefaults(profile) {
+    return Server.startIn(undefined, [`tenants.demo.profile=${profile}`], 0, []);
+  }
+
   /** startIn is like start, in the folder of a server that has ended. By default, it picks a free port. */
-  static async startIn(folder, settings, port = 0) {
+  static async startIn(folder, settings, port = 0, tenant = testTenant) {
     const command = (dir) => ['serve', '--json', `--data-dir=${join(dir, 'data')}`];
-    const server = await Server.#run(command, settings, folder, port);
+    const server = await Server.#run(command, settings, folder, port, tenant);
     server.settings = settings;
     const ready = JSON.parse(await server.#says(/^{.*/));
     server.port = Number(new URL(ready.http).port);
@@ -69,7 +81,7 @@ export class Server {
     return server;
   }
 
-  static async #run(command, settings, folder, port = 0) {
+  static async #run(command, settings, folder, port = 0, tenant = testTenant) {
     const dir = folder ?? (await mkdtemp(join(tmpdir(), 'kith-web-')));
     const args = [
       ...command(dir),
@@ -77,9 +89,7 @@ export class Server {
       '--listen-internal=127.0.0.1:0',
       '--set=log.level=warn',
       ...[
-        'tenants.demo.profile=dev',
-        'tenants.demo.policy.link_previews=false', // Tests must not reach the internet.
-        'tenants.demo.policy.end_to_end_encryption=false', // Each page would compile 8 MB of WebAssembly.
+        ...tenant,
         'storage.cache_bytes=16MiB',
         'storage.mem_table_bytes=8MiB',
         'storage.min_free_bytes=0',

@@ -34,13 +34,16 @@ var Feature = entity.Feature{Name: "accounts", Parts: []entity.Part{
 	entity.Query(deletionPolicy),
 	entity.Command(cancelDelete),
 
+	entity.AfterCommands(settingHook),
+
 	entity.Query(get),
 	entity.Command(setIdleDays),
 	entity.Command(expireIdle),
 	entity.Before(recordActivity[*pb.ConnectDeviceRequest]),
 	entity.Before(recordActivity[*pb.RotateRequest]),
 	entity.After(recordActivity[*pb.SignedIn]),
-	entity.Before(beforeActAsUser),
+	entity.Before(recordAutomatedUse[*pb.ActAsUserRequest]),
+	entity.Command(recordUse),
 	entity.After(onUserCreated),
 	entity.OnChange(defaultIdleTTL, pb.Kind_USER, applyIdlePolicy),
 

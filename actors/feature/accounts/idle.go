@@ -20,9 +20,11 @@ const (
 	maxIdleDays = 730
 )
 
-// idleNotice is the time between the AccountIdle warning and the deletion. It is long enough for an app to
-// contact the owner, and for an operator to notice a wrong clock.
-const idleNotice = 14 * day
+// idleWarnings returns how long before the deletion each AccountIdle warning is sent. The first leaves time to reach
+// the owner, and for an operator to notice a wrong clock. It never comes in the first half of the inactivity limit.
+func idleWarnings(ttl time.Duration) []time.Duration {
+	return []time.Duration{min(30*day, ttl/2), 7 * day, day}
+}
 
 func get(v *entity.View, _ *pb.GetAccountRequest) (*pb.GetAccountResponse, error) {
 	if err := user.RequireSelf(v); err != nil {
@@ -76,11 +78,20 @@ func recordActivity[M entity.Message](tx *entity.Tx, _ M) error {
 	return nil
 }
 
-// beforeActAsUser prevents the deletion of an account that only the app's backend uses. It leaves UsedAt
-// unchanged, because a backend call does not prove that the user is active.
-func beforeActAsUser(tx *entity.Tx, _ *pb.ActAsUserRequest) error {
-	if account, today := user.Accounts.Edit(tx), tx.Now().Truncate(day).UnixMilli(); account.ActedAt != today {
-		account.ActedAt = today
+// recordUse counts any authenticated use of the account. See package activity.
+func recordUse(tx *entity.Tx, req *pb.RecordUseRequest) (*pb.RecordUseResponse, error) {
+	if tx.Caller().Device == "" {
+		return &pb.RecordUseResponse{}, recordAutomatedUse(tx, req)
+	}
+	return &pb.RecordUseResponse{}, recordActivity(tx, req)
+}
+
+// recordAutomatedUse prevents the deletion of an account that only software uses, such as the app's backend. It
+// leaves UsedAt unchanged, because such a call does not prove that the user still has their phone number.
+func recordAutomatedUse[M entity.Message](tx *entity.Tx, _ M) error {
+	account, today := user.Accounts.Edit(tx), tx.Now().Truncate(day).UnixMilli()
+	if account.CreatedAt != 0 && account.ErasedAt == 0 && account.ActedAt != today {
+		account.ActedAt, account.IdleSince = today, 0
 		user.Accounts.Put(tx, account)
 	}
 	return nil
@@ -96,7 +107,7 @@ func touch(tx *entity.Tx, account *pb.Account) {
 	account.UsedAt, account.IdleSince = tx.Now().Truncate(day).UnixMilli(), 0
 	user.Accounts.Put(tx, account)
 	if kept := idleTTL(tx, account); kept != policy.Unlimited {
-		tx.TellAt(nil, tx.Now().Add(kept-idleNotice), &pb.ExpireIdleRequest{})
+		tx.TellAt(nil, tx.Now().Add(kept-idleWarnings(kept)[0]), &pb.ExpireIdleRequest{})
 	} else {
 		tx.CancelTimer(nil, &pb.ExpireIdleRequest{})
 	}
@@ -109,27 +120,35 @@ func applyIdlePolicy(tx *entity.Tx) {
 	}
 }
 
-// expireIdle warns the user on its first run, and deletes the account on its second. It recomputes both
-// deadlines, because the timer may fire early and the policy or clock may have changed.
+// expireIdle sends the next warning, or deletes the account after the last one. Each wait starts at the previous
+// warning, so downtime postpones the deletion instead of skipping warnings. It recomputes the deadline, because the
+// timer may fire early and the policy or clock may have changed.
 func expireIdle(tx *entity.Tx, req *pb.ExpireIdleRequest) (*pb.ExpireIdleResponse, error) {
 	resp, account := &pb.ExpireIdleResponse{}, user.Accounts.Edit(tx)
 	kept := idleTTL(tx, account)
 	if account.CreatedAt == 0 || kept == policy.Unlimited {
 		return resp, nil
 	}
-	warnAt, warned := time.UnixMilli(max(account.UsedAt, account.ActedAt)).Add(kept-idleNotice), time.UnixMilli(account.IdleSince)
-	switch now := tx.Now(); {
-	case now.Before(warnAt):
-		account.IdleSince = 0
+	now, warned := tx.Now(), time.UnixMilli(account.IdleSince)
+	left := append(idleWarnings(kept), 0) // The time left at each warning, and at the deletion.
+	due := time.UnixMilli(max(account.UsedAt, account.ActedAt)).Add(kept - left[0])
+	if now.Before(due) || account.IdleSince == 0 || warned.After(now) || warned.Before(tx.RestoredAt()) { // A restore may have lost recent activity.
+		account.IdleSince, account.IdleWarnings = 0, 0
+	}
+	sent := int(account.IdleWarnings)
+	if sent > 0 {
+		due = warned.Add(left[sent-1] - left[sent])
+	}
+	switch {
+	case now.Before(due):
 		user.Accounts.Put(tx, account)
-		tx.TellAt(nil, warnAt, req)
-	case account.IdleSince == 0 || warned.After(now) || warned.Before(tx.RestoredAt()): // A restore may have lost recent activity, so warn again.
+		tx.TellAt(nil, due, req)
+	case left[sent] > 0:
 		account.IdleSince = now.UnixMilli()
+		account.IdleWarnings++
 		user.Accounts.Put(tx, account)
-		tx.Emit(&pb.AccountIdle{ErasedAt: now.Add(idleNotice).UnixMilli()})
-		tx.TellAt(nil, now.Add(idleNotice), req)
-	case now.Before(warned.Add(idleNotice)):
-		tx.TellAt(nil, warned.Add(idleNotice), req)
+		tx.Emit(&pb.AccountIdle{ErasedAt: now.Add(left[sent]).UnixMilli()})
+		tx.TellAt(nil, now.Add(left[sent]-left[sent+1]), req)
 	default:
 		scheduleErasure(tx)
 	}

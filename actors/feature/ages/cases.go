@@ -66,6 +66,7 @@ func report(tx *entity.Tx, req *pb.ReportAgeRequest) (*pb.ReportAgeResponse, err
 		return nil, err
 	}
 	user.RecordQuotaUsage(tx, reportQuotaName, reportQuota, 1)
+	user.LogSecurityEvent(tx, &pb.SecurityEntry{What: pb.SecurityEntry_REPORT_SENT})
 	reportUser(tx, req.UserId, &pb.CaseEntry{Author: me, Reason: pb.Case_FALSE_AGE, Text: req.Reason})
 	return &pb.ReportAgeResponse{}, nil
 }

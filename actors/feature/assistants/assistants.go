@@ -51,6 +51,7 @@ var Feature = entity.Feature{Name: "assistants", Parts: []entity.Part{
 	conversation.DefineQuotedAuthors(quoted),
 
 	entity.Command(grant),
+	entity.Query(checkGrant),
 	entity.Command(revoke),
 	entity.Query(listGrants),
 	entity.After(onConsentWithdrawn),

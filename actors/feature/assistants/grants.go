@@ -1,6 +1,7 @@
 package assistants
 
 import (
+	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -34,6 +35,9 @@ func grant(tx *entity.Tx, req *pb.GrantRequest) (*pb.GrantResponse, error) {
 	}
 	if !user.Consented(tx, askPurpose) {
 		return nil, errAssistantConsentRequired
+	}
+	if err := requireUnencrypted(tx, g); err != nil {
+		return nil, err
 	}
 	all := validGrants(tx)
 	i := slices.IndexFunc(all, func(old *pb.Grant) bool {
@@ -91,6 +95,35 @@ func grantOf(tx *entity.Tx, req *pb.GrantRequest) (*pb.Grant, error) {
 		g.Latitude, g.Longitude = math.Round(req.Latitude*10)/10, math.Round(req.Longitude*10)/10
 	}
 	return g, nil
+}
+
+// requireUnencrypted rejects a grant for data that the server cannot read.
+func requireUnencrypted(tx *entity.Tx, g *pb.Grant) error {
+	var asks []*pb.CheckGrantRequest
+	ids := []uint64{g.ConversationId}
+	for _, m := range g.Messages {
+		ids = append(ids, m.ConversationId)
+	}
+	slices.Sort(ids)
+	for _, id := range slices.Compact(ids) {
+		if id != 0 {
+			asks = append(asks, &pb.CheckGrantRequest{ConversationId: id})
+		}
+	}
+	for _, answer := range entity.AskAll[*pb.CheckGrantResponse](tx, asks) {
+		if errors.Is(answer.Err, conversation.ErrEncryptedChatUnsupported) {
+			return answer.Err
+		}
+	}
+	return nil
+}
+
+// checkGrant reveals nothing about the encryption of a conversation that the caller cannot read.
+func checkGrant(v *entity.View, _ *pb.CheckGrantRequest) (*pb.CheckGrantResponse, error) {
+	if _, err := conversation.RequireReader(v); err != nil {
+		return nil, err
+	}
+	return &pb.CheckGrantResponse{}, conversation.RequireUnencrypted(v)
 }
 
 // covers reports whether g allows everything that old allows. Both must have the same scope.

@@ -7,6 +7,7 @@ package audit
 
 import (
 	"fmt"
+	"strconv"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -22,6 +23,7 @@ const ConsumerName = "audit"
 
 // Feature implements the Audit service.
 var Feature = entity.Feature{Name: "audit", Parts: []entity.Part{
+	entity.AfterCommands(keyActionHook),
 	entity.Command(appendEntry),
 	entity.Command(publish),
 	entity.Command(expire),
@@ -140,3 +142,25 @@ func expire(tx *entity.Tx, req *pb.ExpireAuditRequest) (*pb.ExpireAuditResponse,
 func logID(v entity.Viewer) uint64 { return trust.AuditLog(v.Self().Tenant).ID }
 
 func formatTime(unixMilli int64) string { return time.UnixMilli(unixMilli).UTC().Format(time.RFC3339) }
+
+// keyActionHook records a server key's calls of the commands that declare an audit action. Staff and operators are
+// recorded where they act, with their role or reason.
+func keyActionHook(m *entity.Method) (entity.CommandHook, error) {
+	if m.Audit == "" {
+		return nil, nil
+	}
+	return func(tx *entity.Tx, _ proto.Message) error {
+		if !tx.Caller().IsTenant() || !tx.HasWrites() {
+			return nil
+		}
+		entry := &pb.AuditEntry{Action: m.Audit}
+		switch self := tx.Self(); self.Kind {
+		case pb.Kind_USER:
+			entry.Subject = self.ID
+		case pb.Kind_CONVERSATION:
+			entry.Detail = strconv.FormatUint(self.ID, 10)
+		}
+		trust.RecordAudit(tx, entry)
+		return nil
+	}, nil
+}

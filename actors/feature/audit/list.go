@@ -110,8 +110,8 @@ func aboutCaller(v *entity.View, req *pb.AuditAboutCallerRequest) (*pb.MyAuditRe
 	return resp, nil
 }
 
-// caseState treats a deleted case as closed.
+// caseState treats a deleted case as closed, and a confidential one as open: its first entries may predate the secrecy order.
 func caseState(v *entity.View, _ *pb.AuditCaseStateRequest) (*pb.AuditCaseStateResponse, error) {
 	c, ok := trust.Cases.Get(v)
-	return &pb.AuditCaseStateResponse{Closed: !ok || c.State == pb.Case_CLOSED}, nil
+	return &pb.AuditCaseStateResponse{Closed: !ok || c.State == pb.Case_CLOSED && !c.Confidential}, nil
 }

@@ -21,6 +21,7 @@ var Feature = entity.Feature{Name: "devices", Parts: []entity.Part{
 	entity.Command(signOut),
 	entity.Query(list),
 	entity.Query(requirements),
+	entity.Before(beforeRecordUse),
 	entity.After(onSignedIn),
 	entity.After(onAccountErased),
 }}
@@ -50,6 +51,19 @@ func connect(tx *entity.Tx, req *pb.ConnectDeviceRequest) (*pb.ConnectDeviceResp
 func onSignedIn(tx *entity.Tx, in *pb.SignedIn) error {
 	_, err := register(tx, &pb.ConnectDeviceRequest{Model: in.Model, Os: in.Os, App: in.App, OwnToken: true})
 	return err
+}
+
+// beforeRecordUse keeps a device that stays connected from expiring. It writes at most once a day.
+func beforeRecordUse(tx *entity.Tx, _ *pb.RecordUseRequest) error {
+	key := pb.DeviceKey{Device: tx.Caller().Device}
+	if key.Device == "" {
+		return nil
+	}
+	if d := user.Devices.Edit(tx, key); d.ConnectedAt != 0 && tx.Now().Sub(time.UnixMilli(d.ConnectedAt)) >= day {
+		d.ConnectedAt = tx.Now().Truncate(user.ConnectedAtPrecision).UnixMilli()
+		user.Devices.Put(tx, key, d)
+	}
+	return nil
 }
 
 func register(tx *entity.Tx, req *pb.ConnectDeviceRequest) (*pb.ConnectDeviceResponse, error) {

@@ -9,7 +9,7 @@ import (
 	"kith/actors/pb"
 )
 
-// activityPage limits the items per page. Each reads up to seven rows.
+// activityPage limits the items per page. Each reads up to seven rows, and one for each bot that it adds.
 const activityPage = 100
 
 // activity scans only the caller's readable ranges, so that paging reveals nothing about hidden changes.
@@ -31,6 +31,9 @@ func activity(v *entity.View, req *pb.GroupActivityRequest) (*pb.GroupActivityRe
 			item := &pb.GroupActivity{Seq: key.Seq, At: row.At, Kind: row.Kind, By: conversation.Name(v, row.By), Others: row.Others, Name: row.Name}
 			for _, number := range row.Members {
 				item.UserIds = append(item.UserIds, conversation.Name(v, number))
+			}
+			for _, number := range row.ReadingBots {
+				item.ReadingBotIds = append(item.ReadingBotIds, conversation.Name(v, number))
 			}
 			resp.Items = append(resp.Items, item)
 		}

@@ -160,9 +160,18 @@ func mayPromote(tx *entity.Tx, them *pb.Member) bool {
 
 func appoint(tx *entity.Tx, user string, role pb.Role) {
 	conversation.Audit(tx, &pb.AdminLogEntry{What: pb.AdminLogEntry_RANK_CHANGED, UserId: user, Role: role})
+	readsAll := func() bool {
+		m, _ := conversation.Member(tx, user)
+		return conversation.BotReadsMessages(tx, m)
+	}
+	readBefore := readsAll()
 	conversation.SetRole(tx, user, role)
-	if !conversation.HidesMembers(tx) {
-		tx.Emit(&pb.RoleChanged{UserId: user, Role: role})
+	if conversation.HidesMembers(tx) {
+		return
+	}
+	seq := tx.Emit(&pb.RoleChanged{UserId: user, Role: role})
+	if !readBefore && readsAll() {
+		conversation.RecordActivity(tx, seq, pb.GroupActivity_BOT_PROMOTED, tx.Caller().User, user)
 	}
 }
 

@@ -49,7 +49,7 @@ func composeRing(v *entity.View, n *pb.PushNotice, seen *pb.PushPeekResponse) (o
 	ttl = until(v, n.Ring.ExpiresAt)
 	switch rings := ttl >= time.Second && seen != nil && allowsRing(v, n.ConversationId, seen.Type); {
 	case rings && n.After < n.Through:
-		s, _ := settings.Get(v)
+		s, _ := user.PushSettings.Get(v)
 		out.Type, out.Video, out.ExpiresAt, out.Language = "ring", n.Ring.Video, n.Ring.ExpiresAt, s.GetLanguage()
 		out.Title = ringTitle(v, n.ConversationId, seen)
 		return out, ringPhrase(n.Ring), ttl

@@ -120,7 +120,7 @@ func previewOf(v entity.Viewer, seen *pb.PushPeekResponse) pb.PushSettings_Previ
 	if seen.GetDiscreet() {
 		return pb.PushSettings_NOTHING
 	}
-	s, _ := settings.Get(v)
+	s, _ := user.PushSettings.Get(v)
 	return s.GetPreview()
 }
 
@@ -202,7 +202,7 @@ func compose(v *entity.View, req *pb.ComposePushRequest) (*pb.ComposePushRespons
 	if !ok || n == nil {
 		return &pb.ComposePushResponse{}, nil
 	}
-	s, _ := settings.Get(v)
+	s, _ := user.PushSettings.Get(v)
 	resp := &pb.ComposePushResponse{Notice: n, TokenTurn: d.token.Turn, Target: d.target()}
 	seen, address := loadViews(v, []*pb.PushNotice{n})[n.ConversationId], d.address(v)
 	if address == nil {
@@ -254,7 +254,7 @@ func composeNotice(v *entity.View, d device, n *pb.PushNotice, seen *pb.PushPeek
 // composeForMailbox returns the notification for a secret chat. It bypasses the queue, whose timestamps could
 // link the recipient to the sender. Only this device can show the message, so other devices do not hold it back.
 func composeForMailbox(v *entity.View, d device) *pb.ComposePushResponse {
-	s, _ := settings.Get(v)
+	s, _ := user.PushSettings.Get(v)
 	active, _ := foreground.Get(v)
 	address := d.address(v)
 	if address == nil || silenced(v, 0) || inForeground(v) && active.Device == d.id || len(user.Requirements(v)) > 0 {

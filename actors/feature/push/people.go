@@ -48,7 +48,7 @@ func onPersonNoticesChanged(tx *entity.Tx, changed *pb.PersonNoticesChanged) err
 }
 
 func allowsPerson(v entity.Viewer, kind pb.PersonNotice_Kind) bool {
-	s, _ := settings.Get(v)
+	s, _ := user.PushSettings.Get(v)
 	return !silenced(v, 0) && !slices.Contains(s.GetMutedPeople(), kind) && len(user.Requirements(v)) == 0
 }
 

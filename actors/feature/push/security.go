@@ -21,6 +21,7 @@ func alertTextOf(alert pb.PushNotice_SecurityAlert) alertText {
 		pb.PushNotice_DELETION:    {tag: "s:deletion", phrase: "Your account is scheduled for deletion"},
 		pb.PushNotice_PUSH_OFF:    {tag: "s:push-off", phrase: "Notifications and security alerts were turned off on all your devices"},
 		pb.PushNotice_NOTICE:      {tag: "s:notice", phrase: "Important security notice"},
+		pb.PushNotice_INACTIVITY:  {tag: "s:inactivity", phrase: "Your account will be deleted soon. Open the app to keep it."},
 
 		pb.PushNotice_ACCOUNT_STATUS: {tag: "s:status", phrase: "There is a moderation decision about your account or content"},
 		pb.PushNotice_CASE_UPDATE:    {tag: "s:case", phrase: "There is an update on your report or request"},
@@ -55,8 +56,12 @@ func alertOnCredentialsChanged(tx *entity.Tx, e *pb.CredentialsChanged) error {
 	return nil
 }
 
-func alertOnSecurityNotice(tx *entity.Tx, _ *pb.StoreSecurityNoticeRequest) error {
-	alertOtherDevices(tx, pb.PushNotice_NOTICE)
+func alertOnSecurityNotice(tx *entity.Tx, req *pb.StoreSecurityNoticeRequest) error {
+	alert := pb.PushNotice_NOTICE
+	if req.Kind == pb.AccountNoticeRequest_INACTIVITY {
+		alert = pb.PushNotice_INACTIVITY
+	}
+	alertOtherDevices(tx, alert)
 	return nil
 }
 

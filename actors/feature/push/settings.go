@@ -16,7 +16,6 @@ import (
 )
 
 var (
-	settings  = entity.OneRow[pb.PushSettings]()
 	notifyAll = entity.TableBy[pb.PushNotifyAllKey]()
 )
 
@@ -29,7 +28,7 @@ func get(v *entity.View, _ *pb.GetPushRequest) (*pb.GetPushResponse, error) {
 	_, token := tokenOf(v, v.Caller().Device)
 	return &pb.GetPushResponse{
 		Providers: providers(v), VapidKey: base64.RawURLEncoding.EncodeToString(v.PublicPushKey()),
-		Settings: settings.Edit(v), Registered: token.GetProvider(),
+		Settings: user.PushSettings.Edit(v), Registered: token.GetProvider(),
 	}, nil
 }
 
@@ -46,9 +45,9 @@ func setSettings(tx *entity.Tx, req *pb.SetPushSettingsRequest) (*pb.SetPushSett
 	if err := validate(row); err != nil {
 		return nil, err
 	}
-	old := settings.Edit(tx)
+	old := user.PushSettings.Edit(tx)
 	if !proto.Equal(row, old) {
-		settings.Put(tx, row)
+		user.PushSettings.Put(tx, row)
 		tx.Emit(&pb.PushChanged{})
 	}
 	if row.Preview > old.Preview {
@@ -77,7 +76,7 @@ func validate(s *pb.PushSettings) error {
 // allows reports whether the user's settings currently allow pushes for mentions, and for other messages,
 // in a conversation.
 func allows(v entity.Viewer, id uint64, is pb.Conversation_Type) (mentions, others bool) {
-	s, _ := settings.Get(v)
+	s, _ := user.PushSettings.Get(v)
 	dialog, _ := user.Dialogs.Get(v, pb.DialogKey{Conversation: id})
 	if silenced(v, id) {
 		return false, false
@@ -89,7 +88,7 @@ func allows(v entity.Viewer, id uint64, is pb.Conversation_Type) (mentions, othe
 // silenced reports whether all pushes for a conversation are suppressed: notifications are off, quiet
 // hours apply, or the chat is hidden.
 func silenced(v entity.Viewer, id uint64) bool {
-	s, _ := settings.Get(v)
+	s, _ := user.PushSettings.Get(v)
 	dialog, _ := user.Dialogs.Get(v, pb.DialogKey{Conversation: id})
 	return s.GetOff() || inQuietHours(s, v.Now()) || dialog.GetSettings().GetHidden()
 }

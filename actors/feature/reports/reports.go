@@ -67,6 +67,7 @@ func send(tx *entity.Tx, req *pb.SendReportRequest) (*pb.SendReportResponse, err
 	if err := spendQuota(tx); err != nil {
 		return nil, err
 	}
+	user.LogSecurityEvent(tx, &pb.SecurityEntry{What: pb.SecurityEntry_REPORT_SENT})
 	report.Report = &pb.CaseEntry{Author: tx.Caller().User, Reason: req.Reason, Text: req.Text, Attachments: attachments}
 	report.ForStaff = report.ForStaff || len(attachments) > 0
 	if report.TribeId != 0 {

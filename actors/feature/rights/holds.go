@@ -6,6 +6,7 @@ import (
 	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/actors/trust"
+	"kith/actors/user"
 )
 
 const (
@@ -15,6 +16,8 @@ const (
 	holdTTL = 90 * day
 	// downloadWindow is how long one approval allows downloads.
 	downloadWindow = 7 * day
+	// maxNoticeDelayDays limits the delay of a disclosure's notice. A longer secrecy order counts as a prohibition.
+	maxNoticeDelayDays = 3650
 
 	// maxCopies and maxScopeConversations limit the size of a case's row.
 	maxCopies             = 10
@@ -54,10 +57,43 @@ func applyHold(tx *entity.Tx, c *pb.Case, d *pb.CaseDecision) error {
 	return nil
 }
 
-func applyDisclosure(tx *entity.Tx, c *pb.Case, _ *pb.CaseDecision) error {
+func validateDisclosure(_ *entity.Tx, _ *pb.Case, d *pb.CaseDecision) error {
+	switch {
+	case d.NoticeDelayDays > maxNoticeDelayDays:
+		return entity.ErrFieldInvalid.With("notice_delay_days", "must be at most 3650")
+	case d.NoticeDelayDays > 0 && d.NoticeForbidden:
+		return entity.ErrFieldInvalid.With("notice_delay_days", "must be omitted if the notice is forbidden")
+	}
+	return nil
+}
+
+// applyDisclosure allows downloads, and tells the user when the law permits. The user's entity keeps the timer,
+// because a delay can outlast the case.
+func applyDisclosure(tx *entity.Tx, c *pb.Case, d *pb.CaseDecision) error {
 	allowDownloads(tx, c)
 	setDueAtExpiry(c)
+	c.Confidential = c.Confidential || d.NoticeForbidden || d.NoticeDelayDays > 0
+	notice := &pb.SetDisclosureNoticeRequest{CaseId: c.Id, ApprovedAt: tx.Now().UnixMilli()}
+	switch {
+	case d.NoticeDelayDays > 0:
+		notice.SendAt = tx.MaxNow().Add(time.Duration(d.NoticeDelayDays) * day).UnixMilli()
+	case !c.Confidential:
+		notice.SendAt = notice.ApprovedAt
+	}
+	if hasAccount(tx, c) {
+		tellSubject(tx, c, notice)
+	}
 	return nil
+}
+
+// setNotice runs on the user whose data was disclosed.
+func setNotice(tx *entity.Tx, req *pb.SetDisclosureNoticeRequest) (*pb.HoldsResponse, error) {
+	if req.SendAt == 0 {
+		user.CancelNotice(tx, req.CaseId)
+	} else {
+		user.ScheduleNotice(tx, &pb.AccountNoticeRequest{Kind: pb.AccountNoticeRequest_DISCLOSURE, At: req.ApprovedAt, SendAt: req.SendAt, CaseId: req.CaseId})
+	}
+	return &pb.HoldsResponse{}, nil
 }
 
 // setDueAtExpiry replaces the deadline of an order that has been met, so that staff are alerted before the hold ends.

@@ -31,8 +31,9 @@ var Feature = entity.Feature{Name: "rights", Parts: []entity.Part{
 		Kinds: orders(), KeepsOpen: true, Offered: canHold, NeedsApproval: always, Validate: validateHold, Apply: applyHold,
 	}),
 	trust.DefineOutcome(pb.CaseDecision_DISCLOSE, trust.Outcome{
-		Kinds: orders(), KeepsOpen: true, Offered: trust.HasHold, NeedsApproval: always, Apply: applyDisclosure,
+		Kinds: orders(), KeepsOpen: true, Offered: trust.HasHold, NeedsApproval: always, Validate: validateDisclosure, Apply: applyDisclosure,
 	}),
+	entity.Command(setNotice),
 	entity.Command(link),
 	entity.Command(download),
 	entity.Command(expire),

@@ -1,8 +1,6 @@
 package servicemessages
 
 import (
-	"math"
-
 	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/actors/user"
@@ -14,17 +12,21 @@ const maxNotices = 20
 var notices = entity.TableBy[pb.SecurityNoticeKey]()
 
 func storeNotice(tx *entity.Tx, req *pb.StoreSecurityNoticeRequest) (*pb.ServiceMessageAck, error) {
-	if notices.Count(tx, nil) >= maxNotices {
-		for key, oldest := range notices.Scan(tx, nil) {
-			reportEmail(tx, oldest, false)
-			notices.Delete(tx, key)
-			break
-		}
+	if all := user.LatestFirst(notices.Scan(tx, nil)); len(all) >= maxNotices {
+		oldest := all[len(all)-1]
+		reportEmail(tx, oldest, false)
+		notices.Delete(tx, pb.SecurityNoticeKey{Id: oldest.Id})
 	}
 	notice := &pb.SecurityNotice{Id: req.Id, Text: req.Text, At: tx.Now().UnixMilli(), EmailPending: securityEmails.Of(tx) && user.Emails.Has(tx)}
-	notices.Put(tx, pb.SecurityNoticeKey{Id: req.Id}, notice)
+	if req.Kind != pb.AccountNoticeRequest_KIND_UNSPECIFIED {
+		notice.Id, notice.Automatic = uint64(notice.At), true // A time is far above the ID of any service message.
+		for notices.Has(tx, pb.SecurityNoticeKey{Id: notice.Id}) {
+			notice.Id++
+		}
+	}
+	notices.Put(tx, pb.SecurityNoticeKey{Id: notice.Id}, notice)
 	if notice.EmailPending {
-		tx.Emit(&pb.SecurityEmailDue{Id: req.Id})
+		tx.Emit(&pb.SecurityEmailDue{Id: notice.Id})
 	}
 	return &pb.ServiceMessageAck{}, nil
 }
@@ -33,9 +35,7 @@ func securityNotices(v *entity.View, _ *pb.SecurityNoticesRequest) (*pb.Security
 	if err := user.RequireSelf(v); err != nil {
 		return nil, err
 	}
-	rows := notices.ScanBefore(v, pb.SecurityNoticeKey{Id: math.MaxUint64})
-	page, _ := entity.TakePage(rows, maxNotices, func(k pb.SecurityNoticeKey) uint64 { return k.Id })
-	return &pb.SecurityNoticesResponse{Notices: page}, nil
+	return &pb.SecurityNoticesResponse{Notices: user.LatestFirst(notices.Scan(v, nil))}, nil
 }
 
 // pendingEmail reads the address at delivery time, so that a retry never uses a removed address.
@@ -64,7 +64,7 @@ func finishEmail(tx *entity.Tx, req *pb.FinishEmailRequest) (*pb.ServiceMessageA
 
 // reportEmail adds the result of a pending email to the progress of its message.
 func reportEmail(tx *entity.Tx, notice *pb.SecurityNotice, sent bool) {
-	if notice.EmailPending {
+	if notice.EmailPending && !notice.Automatic {
 		tx.Tell(entity.TenantRef(tx.Self().Tenant), &pb.CountEmailRequest{Id: notice.Id, Sent: sent})
 	}
 }

@@ -51,7 +51,7 @@ func deliver(tx *entity.Tx, req *pb.DeliverServiceMessageRequest) (*pb.ServiceMe
 	// A security message is silent because its separate alert plays the sound.
 	conversation.Send(tx, &pb.MessageSent{Content: &pb.Content{Type: &pb.Content_Text{Text: req.Text}}, System: true, Silent: req.Security})
 	if req.Security {
-		tx.Tell(tx.Person(req.UserId).Ref(), &pb.StoreSecurityNoticeRequest{Id: req.Id, Text: req.Text.GetText()})
+		tx.Tell(tx.Person(req.UserId).Ref(), &pb.StoreSecurityNoticeRequest{Id: req.Id, Text: req.Text.GetText(), Kind: req.Kind})
 	}
 	return &pb.ServiceMessageAck{}, nil
 }

@@ -3,6 +3,7 @@
 // The tenant's entity stores each message, and sends it in batches (delivery.go). A batch commits its tells
 // together with the cursor of the next batch, so a crash neither skips nor repeats a user. recipients.go and
 // notices.go run on the recipients, and incidents.go publishes the notices of incident cases.
+// account_notices.go writes the notices that the server sends by itself.
 package servicemessages
 
 import (
@@ -44,6 +45,8 @@ var Feature = entity.Feature{Name: "servicemessages", Parts: []entity.Part{
 	entity.Query(getSettings),
 	entity.Command(setSettings),
 
+	entity.After(onAccountIdle),
+	entity.Command(sendAccountNotice),
 	entity.Command(storeNotice),
 	entity.Query(securityNotices),
 	entity.Query(pendingEmail),
@@ -73,7 +76,7 @@ var (
 
 	securityEmails = policy.NewBool("security_emails", true, policy.Setting[bool]{
 		Profiles: map[string]bool{"chatters": false},
-		About:    "also sends security and incident notices to a user's sign-in email address. The chatters profile promises to use that address only for codes."})
+		About:    "also sends security notices, incident notices and inactivity warnings to a user's sign-in email address. The chatters profile promises to use that address only for codes."})
 )
 
 func send(tx *entity.Tx, req *pb.SendServiceMessageRequest) (*pb.SendServiceMessageResponse, error) {

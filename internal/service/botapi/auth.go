@@ -97,6 +97,9 @@ func (s *Service) authenticate(x *httpapi.Exchange) (*request, error) {
 	if !active {
 		return nil, errUnauthorized
 	}
+	if b.OwnerId != "" { // Deleting an inactive owner would also delete the bot.
+		x.RecordUse(entity.UserCaller(b.caller.Tenant, b.OwnerId, ""))
+	}
 	r := s.newRequest(s.ctx, b)
 	r.x = x
 	return r, r.takeRequest()

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/http"
 	"net/http/httptest"
+	"reflect"
 	"strings"
 	"testing"
 
@@ -14,11 +15,19 @@ import (
 	"kith/internal/claims/claimstest"
 )
 
-// newClaimFixture returns a fixture with a profile. The fault "drop METHOD" discards the method's changes.
-func newClaimFixture(t *testing.T, profile, fault string) *fixture {
+// newClaimFixture returns a fixture with a profile, for a test that configures the given settings. The
+// fault "drop METHOD" discards the method's changes.
+func newClaimFixture(t *testing.T, profile, fault string, settings ...string) *fixture {
+	claimstest.RequireNamed(t, append(settings, "accounts")...)
 	fx := newFixture(t)
 	*fx.tenant.Policy, _ = policy.Profile(profile)
 	fx.server.SetPolicy(*fx.tenant.Policy)
+	defaults := *fx.tenant.Policy
+	t.Cleanup(func() {
+		if !reflect.DeepEqual(*fx.server.Policy(), defaults) {
+			t.Error("the test changed the profile's defaults")
+		}
+	})
 	fx.server.Tamper = func(method string, out *entity.Outcome) {
 		if fault == "drop "+method {
 			out.Writes, out.Tells, out.Events = nil, nil, nil
@@ -46,7 +55,7 @@ func (fx *fixture) checkSignIn(prove func(*app) *pb.Proof) error {
 func TestClaims_ExternalSignIn(t *testing.T) {
 	t.Parallel()
 	claimstest.Prove(t, func(t *testing.T, profile, fault string) error {
-		fx, provider := newClaimFixture(t, profile, fault), fakeProvider(t)
+		fx, provider := newClaimFixture(t, profile, fault, "sign_in.providers"), fakeProvider(t)
 		if id, ok := strings.CutPrefix(fault, "client_id="); ok {
 			provider.ClientID = id
 		}
@@ -58,7 +67,7 @@ func TestClaims_ExternalSignIn(t *testing.T) {
 func TestClaims_SignInCall(t *testing.T) {
 	t.Parallel()
 	claimstest.Prove(t, func(t *testing.T, profile, fault string) error {
-		fx, callLog := newClaimFixture(t, profile, fault), make(chan string, 1)
+		fx, callLog := newClaimFixture(t, profile, fault, "sign_in.phone.calls_from"), make(chan string, 1)
 		carrier := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 			var call struct{ Data struct{ From string } }
 			if err := json.NewDecoder(r.Body).Decode(&call); err != nil {

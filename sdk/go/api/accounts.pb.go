@@ -517,7 +517,8 @@ func (*AccountErased) Descriptor() ([]byte, []int) {
 	return file_kith_api_v1_accounts_proto_rawDescGZIP(), []int{10}
 }
 
-// AccountIdle warns a user that their inactive account will be deleted in 14 days unless they connect.
+// AccountIdle warns a user that their inactive account will be deleted unless they use it. It is sent 30, 7 and 1
+// days before the deletion. If the inactivity limit is under 60 days, the first warning comes halfway through it.
 type AccountIdle struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// When the account will be deleted, in Unix milliseconds.

@@ -39,6 +39,8 @@ const (
 	GroupActivity_RENAMED        GroupActivity_Kind = 6
 	GroupActivity_PHOTO_CHANGED  GroupActivity_Kind = 7
 	GroupActivity_PHOTO_REMOVED  GroupActivity_Kind = 8
+	// `by` made the bot in `user_ids` an admin, so it now reads all messages.
+	GroupActivity_BOT_PROMOTED GroupActivity_Kind = 9
 )
 
 // Enum value maps for GroupActivity_Kind.
@@ -53,6 +55,7 @@ var (
 		6: "RENAMED",
 		7: "PHOTO_CHANGED",
 		8: "PHOTO_REMOVED",
+		9: "BOT_PROMOTED",
 	}
 	GroupActivity_Kind_value = map[string]int32{
 		"KIND_UNSPECIFIED": 0,
@@ -64,6 +67,7 @@ var (
 		"RENAMED":          6,
 		"PHOTO_CHANGED":    7,
 		"PHOTO_REMOVED":    8,
+		"BOT_PROMOTED":     9,
 	}
 )
 
@@ -111,7 +115,9 @@ type GroupActivity struct {
 	// The number of added users that `user_ids` omits.
 	Others uint32 `protobuf:"varint,6,opt,name=others,proto3" json:"others,omitempty"`
 	// For RENAMED, the new name.
-	Name          string `protobuf:"bytes,7,opt,name=name,proto3" json:"name,omitempty"`
+	Name string `protobuf:"bytes,7,opt,name=name,proto3" json:"name,omitempty"`
+	// The bots that can read all messages as a result of this change. Show this to the members.
+	ReadingBotIds []string `protobuf:"bytes,8,rep,name=reading_bot_ids,json=readingBotIds,proto3" json:"reading_bot_ids,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -195,11 +201,18 @@ func (x *GroupActivity) GetName() string {
 	return ""
 }
 
+func (x *GroupActivity) GetReadingBotIds() []string {
+	if x != nil {
+		return x.ReadingBotIds
+	}
+	return nil
+}
+
 var File_kith_api_v1_activity_proto protoreflect.FileDescriptor
 
 const file_kith_api_v1_activity_proto_rawDesc = "" +
 	"\n" +
-	"\x1akith/api/v1/activity.proto\x12\vkith.api.v1\"\xde\x02\n" +
+	"\x1akith/api/v1/activity.proto\x12\vkith.api.v1\"\x98\x03\n" +
 	"\rGroupActivity\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x123\n" +
@@ -207,7 +220,8 @@ const file_kith_api_v1_activity_proto_rawDesc = "" +
 	"\x02by\x18\x04 \x01(\tR\x02by\x12\x19\n" +
 	"\buser_ids\x18\x05 \x03(\tR\auserIds\x12\x16\n" +
 	"\x06others\x18\x06 \x01(\rR\x06others\x12\x12\n" +
-	"\x04name\x18\a \x01(\tR\x04name\"\x9e\x01\n" +
+	"\x04name\x18\a \x01(\tR\x04name\x12&\n" +
+	"\x0freading_bot_ids\x18\b \x03(\tR\rreadingBotIds\"\xb0\x01\n" +
 	"\x04Kind\x12\x14\n" +
 	"\x10KIND_UNSPECIFIED\x10\x00\x12\x10\n" +
 	"\fCHAT_CREATED\x10\x01\x12\n" +
@@ -218,7 +232,8 @@ const file_kith_api_v1_activity_proto_rawDesc = "" +
 	"\x0eMEMBER_REMOVED\x10\x05\x12\v\n" +
 	"\aRENAMED\x10\x06\x12\x11\n" +
 	"\rPHOTO_CHANGED\x10\a\x12\x11\n" +
-	"\rPHOTO_REMOVED\x10\bB6\n" +
+	"\rPHOTO_REMOVED\x10\b\x12\x10\n" +
+	"\fBOT_PROMOTED\x10\tB6\n" +
 	"\vkith.api.v1B\rActivityProtoP\x01Z\x0fkith/sdk/go/api\xba\x02\x04Kithb\x06proto3"
 
 var (

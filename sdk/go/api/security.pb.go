@@ -128,6 +128,9 @@ const (
 	SecurityEntry_AGE_CORRECTED     SecurityEntry_What = 20
 	// A server key read the log of the user's assistant questions during this hour.
 	SecurityEntry_QUESTIONS_AUDITED SecurityEntry_What = 21
+	// `detail` is the method, such as "Privacy.Set". Repeated calls within a minute share an entry.
+	SecurityEntry_SETTING_CHANGED SecurityEntry_What = 22
+	SecurityEntry_REPORT_SENT     SecurityEntry_What = 23
 )
 
 // Enum value maps for SecurityEntry_What.
@@ -152,6 +155,8 @@ var (
 		17: "IDENTITY_REPLACED",
 		20: "AGE_CORRECTED",
 		21: "QUESTIONS_AUDITED",
+		22: "SETTING_CHANGED",
+		23: "REPORT_SENT",
 	}
 	SecurityEntry_What_value = map[string]int32{
 		"WHAT_UNSPECIFIED":    0,
@@ -173,6 +178,8 @@ var (
 		"IDENTITY_REPLACED":   17,
 		"AGE_CORRECTED":       20,
 		"QUESTIONS_AUDITED":   21,
+		"SETTING_CHANGED":     22,
+		"REPORT_SENT":         23,
 	}
 )
 
@@ -451,7 +458,7 @@ const file_kith_api_v1_security_proto_rawDesc = "" +
 	"\bPROVIDER\x10\x05\x12\x10\n" +
 	"\fOTHER_DEVICE\x10\x06\x12\x13\n" +
 	"\x0fSECOND_PASSWORD\x10\a\x12\x11\n" +
-	"\rRECOVERY_MAIL\x10\b\"\x99\a\n" +
+	"\rRECOVERY_MAIL\x10\b\"\xbf\a\n" +
 	"\rSecurityEntry\x123\n" +
 	"\x04what\x18\x01 \x01(\x0e2\x1f.kith.api.v1.SecurityEntry.WhatR\x04what\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x16\n" +
@@ -464,7 +471,7 @@ const file_kith_api_v1_security_proto_rawDesc = "" +
 	"\x04city\x18\b \x01(\tR\x04city\x12!\n" +
 	"\fnetwork_type\x18\t \x01(\tR\vnetworkType\x12\x18\n" +
 	"\acarrier\x18\n" +
-	" \x01(\tR\acarrier\"\xf6\x02\n" +
+	" \x01(\tR\acarrier\"\x9c\x03\n" +
 	"\x04What\x12\x14\n" +
 	"\x10WHAT_UNSPECIFIED\x10\x00\x12\r\n" +
 	"\tSIGNED_IN\x10\x01\x12\x0e\n" +
@@ -487,7 +494,9 @@ const file_kith_api_v1_security_proto_rawDesc = "" +
 	"\tRECLAIMED\x10\x10\x12\x15\n" +
 	"\x11IDENTITY_REPLACED\x10\x11\x12\x11\n" +
 	"\rAGE_CORRECTED\x10\x14\x12\x15\n" +
-	"\x11QUESTIONS_AUDITED\x10\x15\"\xb8\x01\n" +
+	"\x11QUESTIONS_AUDITED\x10\x15\x12\x13\n" +
+	"\x0fSETTING_CHANGED\x10\x16\x12\x0f\n" +
+	"\vREPORT_SENT\x10\x17\"\xb8\x01\n" +
 	"\x04Risk\x12\x14\n" +
 	"\x10RISK_UNSPECIFIED\x10\x00\x12\x0e\n" +
 	"\n" +

@@ -1295,8 +1295,10 @@ type SecurityNotice struct {
 	// The first line is the title.
 	Text string `protobuf:"bytes,2,opt,name=text,proto3" json:"text,omitempty"`
 	// Unix milliseconds.
-	At            int64 `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"`
-	EmailPending  bool  `protobuf:"varint,4,opt,name=email_pending,json=emailPending,proto3" json:"email_pending,omitempty"`
+	At           int64 `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"`
+	EmailPending bool  `protobuf:"varint,4,opt,name=email_pending,json=emailPending,proto3" json:"email_pending,omitempty"`
+	// The server wrote the notice, so `id` is not that of a service message.
+	Automatic     bool `protobuf:"varint,5,opt,name=automatic,proto3" json:"automatic,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1355,6 +1357,13 @@ func (x *SecurityNotice) GetAt() int64 {
 func (x *SecurityNotice) GetEmailPending() bool {
 	if x != nil {
 		return x.EmailPending
+	}
+	return false
+}
+
+func (x *SecurityNotice) GetAutomatic() bool {
+	if x != nil {
+		return x.Automatic
 	}
 	return false
 }
@@ -1464,12 +1473,13 @@ const file_kith_api_v1_servicemessages_proto_rawDesc = "" +
 	"\x11STATE_UNSPECIFIED\x10\x00\x12\v\n" +
 	"\aSENDING\x10\x01\x12\b\n" +
 	"\x04DONE\x10\x02\x12\f\n" +
-	"\bCANCELED\x10\x03\"i\n" +
+	"\bCANCELED\x10\x03\"\x87\x01\n" +
 	"\x0eSecurityNotice\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12\x0e\n" +
 	"\x02at\x18\x03 \x01(\x03R\x02at\x12#\n" +
-	"\remail_pending\x18\x04 \x01(\bR\femailPending2\xac\x05\n" +
+	"\remail_pending\x18\x04 \x01(\bR\femailPending\x12\x1c\n" +
+	"\tautomatic\x18\x05 \x01(\bR\tautomatic2\xac\x05\n" +
 	"\x0fServiceMessages\x12W\n" +
 	"\x04Send\x12&.kith.api.v1.SendServiceMessageRequest\x1a'.kith.api.v1.SendServiceMessageResponse\x12Y\n" +
 	"\x03Get\x12%.kith.api.v1.GetServiceMessageRequest\x1a&.kith.api.v1.GetServiceMessageResponse\"\x03\x90\x02\x01\x12^\n" +

@@ -107,7 +107,7 @@ var AccountsCancelDelete = Method[CancelAccountDeletionRequest, CancelAccountDel
 var AccountsGet = Method[GetAccountRequest, GetAccountResponse]{MethodInfo{Name: "Accounts.Get", Always: true, Query: true}}
 
 // AccountsSetIdleDays sets how many days the caller's account may be inactive before it is deleted
-// automatically. AccountIdle warns the user 14 days in advance.
+// automatically. AccountIdle warns the user 30, 7 and 1 days in advance.
 var AccountsSetIdleDays = Method[SetIdleDaysRequest, SetIdleDaysResponse]{MethodInfo{Name: "Accounts.SetIdleDays", Always: true}}
 
 // AgesDeclare sets the caller's age band from their birth date. If the caller is too young, the call
@@ -306,6 +306,8 @@ var AssistantsStop = Method[StopAnswerRequest, StopAnswerResponse]{MethodInfo{Na
 //
 // It fails with `assistant_consent_required` if the caller has not consented to the purpose
 // "assistants", and with `too_many_grants` if the caller already has 20 grants.
+//
+// It fails with `encrypted_chat_unsupported` if the data is in an end-to-end encrypted conversation.
 var AssistantsGrant = Method[GrantRequest, GrantResponse]{MethodInfo{Name: "Assistants.Grant"}}
 
 // AssistantsRevoke deletes one of the caller's grants. Answers in progress that use the grant are aborted and

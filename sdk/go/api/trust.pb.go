@@ -1442,6 +1442,11 @@ type CaseDecision struct {
 	// With HOLD: keeps the case's deadline, because the order also requires a disclosure. Otherwise, the case is
 	// next due when the hold ends.
 	KeepDeadline bool `protobuf:"varint,48,opt,name=keep_deadline,json=keepDeadline,proto3" json:"keep_deadline,omitempty"`
+	// With DISCLOSE: the law forbids telling the user. Otherwise, they get a service message, unless the case is
+	// confidential and has no `notice_delay_days`.
+	NoticeForbidden bool `protobuf:"varint,49,opt,name=notice_forbidden,json=noticeForbidden,proto3" json:"notice_forbidden,omitempty"`
+	// With DISCLOSE: the days for which the law delays that message, up to 3,650.
+	NoticeDelayDays uint32 `protobuf:"varint,50,opt,name=notice_delay_days,json=noticeDelayDays,proto3" json:"notice_delay_days,omitempty"`
 	// With CORRECT_AGE, in the form YYYY-MM-DD. It is not stored.
 	BirthDate string `protobuf:"bytes,65,opt,name=birth_date,json=birthDate,proto3" json:"birth_date,omitempty"`
 	// With RESTORE_ACCESS. Only the pending proposal stores it.
@@ -1535,6 +1540,20 @@ func (x *CaseDecision) GetKeepDeadline() bool {
 		return x.KeepDeadline
 	}
 	return false
+}
+
+func (x *CaseDecision) GetNoticeForbidden() bool {
+	if x != nil {
+		return x.NoticeForbidden
+	}
+	return false
+}
+
+func (x *CaseDecision) GetNoticeDelayDays() uint32 {
+	if x != nil {
+		return x.NoticeDelayDays
+	}
+	return 0
 }
 
 func (x *CaseDecision) GetBirthDate() string {
@@ -1888,7 +1907,7 @@ const file_kith_api_v1_trust_proto_rawDesc = "" +
 	"\n" +
 	"unverified\x18\x04 \x01(\bR\n" +
 	"unverified\x12\x1c\n" +
-	"\tforwarded\x18( \x01(\bR\tforwarded\"\xc9\x06\n" +
+	"\tforwarded\x18( \x01(\bR\tforwarded\"\xa0\a\n" +
 	"\fCaseDecision\x12;\n" +
 	"\aoutcome\x18\x01 \x01(\x0e2!.kith.api.v1.CaseDecision.OutcomeR\aoutcome\x12\x1c\n" +
 	"\tstatement\x18\x02 \x01(\tR\tstatement\x127\n" +
@@ -1898,7 +1917,9 @@ const file_kith_api_v1_trust_proto_rawDesc = "" +
 	"correction\x12,\n" +
 	"\x05scope\x18. \x01(\v2\x16.kith.api.v1.HoldScopeR\x05scope\x12\x14\n" +
 	"\x05renew\x18/ \x01(\bR\x05renew\x12#\n" +
-	"\rkeep_deadline\x180 \x01(\bR\fkeepDeadline\x12\x1d\n" +
+	"\rkeep_deadline\x180 \x01(\bR\fkeepDeadline\x12)\n" +
+	"\x10notice_forbidden\x181 \x01(\bR\x0fnoticeForbidden\x12*\n" +
+	"\x11notice_delay_days\x182 \x01(\rR\x0fnoticeDelayDays\x12\x1d\n" +
 	"\n" +
 	"birth_date\x18A \x01(\tR\tbirthDate\x12 \n" +
 	"\flost_user_id\x18B \x01(\tR\n" +

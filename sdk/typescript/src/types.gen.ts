@@ -122,7 +122,7 @@ export interface Methods {
   'Accounts.Get': [GetAccountRequest, GetAccountResponse];
   /**
    * SetIdleDays sets how many days the caller's account may be inactive before it is deleted
-   * automatically. AccountIdle warns the user 14 days in advance.
+   * automatically. AccountIdle warns the user 30, 7 and 1 days in advance.
    */
   'Accounts.SetIdleDays': [SetIdleDaysRequest, SetIdleDaysResponse];
   /**
@@ -285,6 +285,8 @@ export interface Methods {
    *
    * It fails with `assistant_consent_required` if the caller has not consented to the purpose
    * "assistants", and with `too_many_grants` if the caller already has 20 grants.
+   *
+   * It fails with `encrypted_chat_unsupported` if the data is in an end-to-end encrypted conversation.
    */
   'Assistants.Grant': [GrantRequest, GrantResponse];
   /**
@@ -2646,7 +2648,9 @@ export type GroupActivityKind =
   | 'MEMBER_REMOVED'
   | 'RENAMED'
   | 'PHOTO_CHANGED'
-  | 'PHOTO_REMOVED';
+  | 'PHOTO_REMOVED'
+  /** `by` made the bot in `user_ids` an admin, so it now reads all messages. */
+  | 'BOT_PROMOTED';
 
 /** A GroupActivity is a change that clients show between messages, such as "Ann added Bob". */
 export interface GroupActivity {
@@ -2667,6 +2671,8 @@ export interface GroupActivity {
   others?: number;
   /** For RENAMED, the new name. */
   name?: string;
+  /** The bots that can read all messages as a result of this change. Show this to the members. */
+  reading_bot_ids?: string[];
 }
 
 /**
@@ -3955,7 +3961,10 @@ export type SetIdleDaysResponse = Record<string, never>;
  */
 export type AccountErased = Record<string, never>;
 
-/** AccountIdle warns a user that their inactive account will be deleted in 14 days unless they connect. */
+/**
+ * AccountIdle warns a user that their inactive account will be deleted unless they use it. It is sent 30, 7 and 1
+ * days before the deletion. If the inactivity limit is under 60 days, the first warning comes halfway through it.
+ */
 export interface AccountIdle {
   /** When the account will be deleted, in Unix milliseconds. */
   erased_at?: number;
@@ -5205,6 +5214,8 @@ export interface SecurityNotice {
   /** Unix milliseconds. */
   at?: number;
   email_pending?: boolean;
+  /** The server wrote the notice, so `id` is not that of a service message. */
+  automatic?: boolean;
 }
 
 /** A HoldScope selects the messages and attachments of a copy. Account data is always included. */
@@ -5579,6 +5590,13 @@ export interface CaseDecision {
    * next due when the hold ends.
    */
   keep_deadline?: boolean;
+  /**
+   * With DISCLOSE: the law forbids telling the user. Otherwise, they get a service message, unless the case is
+   * confidential and has no `notice_delay_days`.
+   */
+  notice_forbidden?: boolean;
+  /** With DISCLOSE: the days for which the law delays that message, up to 3,650. */
+  notice_delay_days?: number;
   /** With CORRECT_AGE, in the form YYYY-MM-DD. It is not stored. */
   birth_date?: string;
   /** With RESTORE_ACCESS. Only the pending proposal stores it. */
@@ -11476,7 +11494,10 @@ export type SecurityEntryWhat =
   | 'IDENTITY_REPLACED'
   | 'AGE_CORRECTED'
   /** A server key read the log of the user's assistant questions during this hour. */
-  | 'QUESTIONS_AUDITED';
+  | 'QUESTIONS_AUDITED'
+  /** `detail` is the method, such as "Privacy.Set". Repeated calls within a minute share an entry. */
+  | 'SETTING_CHANGED'
+  | 'REPORT_SENT';
 
 /** A Risk is a reason why a sign-in is unusual. */
 export type SecurityEntryRisk =

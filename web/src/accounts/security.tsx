@@ -206,11 +206,25 @@ function Log() {
   );
 }
 
+/** settingArea names the part of the settings that a method changes. */
+function settingArea(method: string): string {
+  const areas = strings.settingAreas;
+  if (method === 'Privacy.Block' || method === 'Privacy.Unblock') return areas.blocks;
+  const byService: Record<string, string> = {
+    Profiles: areas.profile,
+    Push: areas.notifications,
+    ServiceMessages: areas.notifications,
+    Consents: areas.consents,
+    Accounts: areas.deletion,
+  };
+  return byService[method.split('.')[0]!] ?? areas.privacy;
+}
+
 function Entry({ entry: e }: { entry: SecurityEntry }) {
   const doubts = e.risks?.map((d) => strings.doubts[d as keyof typeof strings.doubts]) ?? [];
   const details = [
     strings.ways[e.method as SignInMethod],
-    e.detail,
+    e.what === 'SETTING_CHANGED' ? settingArea(e.detail!) : e.detail,
     e.city,
     e.network,
     networkLabel(e),

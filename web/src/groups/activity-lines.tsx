@@ -6,18 +6,26 @@ import { formatDateTime, formatList } from '../i18n/index.ts';
 import { mergeActivity, type ActivityLine } from './activity-runs.ts';
 import { strings } from './strings.ts';
 
-/** A run with more lines than this is collapsed, except for its last line. */
+/** A run with more lines than this is collapsed, except for its last line, unless it lets a bot read messages. */
 const maxLines = 4;
 /** Maximum number of names in one line. */
 const maxNames = 5;
 
 export function ActivityLines({ items, channel }: { items: GroupActivity[]; channel: boolean }) {
-  const lines = mergeActivity(items).map((line) => (
+  const merged = mergeActivity(items);
+  const lines = merged.map((line) => (
     <p key={line.seq} title={formatDateTime(line.at!)}>
       {describe(line, channel)}
+      {line.reading_bot_ids?.map((id) => (
+        <span key={id}>
+          <br />
+          {strings.activity.botReadsAll(isolate(nameOf(person(id))))}
+        </span>
+      ))}
     </p>
   ));
-  const collapsed = lines.length > maxLines ? lines.splice(0, lines.length - 1) : [];
+  const collapses = lines.length > maxLines && !merged.some((line) => line.reading_bot_ids?.length);
+  const collapsed = collapses ? lines.splice(0, lines.length - 1) : [];
   return (
     <li class="group-activity small soft">
       {collapsed.length > 0 && (
@@ -55,6 +63,8 @@ function describe({ kind, by, users, others = 0, name = '' }: ActivityLine, chan
       return text.added(actor, list(text.youAsObject), mine);
     case 'MEMBER_REMOVED':
       return text.removed(actor, list(text.youAsObject), mine);
+    case 'BOT_PROMOTED':
+      return text.botPromoted(actor, list(text.youAsObject), mine);
     case 'RENAMED':
       return text.renamed(actor, isolate(name), mine);
     case 'PHOTO_CHANGED':

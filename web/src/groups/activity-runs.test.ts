@@ -23,3 +23,11 @@ test('merges only consecutive changes of the same kind and by the same member', 
     'RENAMED Two +0',
   ]);
 });
+
+test('adding a bot that reads all messages keeps its own line', () => {
+  const lines = mergeActivity([
+    { kind: 'MEMBERS_ADDED', by: 'ann', user_ids: ['cat'] },
+    { kind: 'MEMBERS_ADDED', by: 'ann', user_ids: ['bot~shop_bot'], reading_bot_ids: ['bot~shop_bot'] },
+  ]);
+  expect(lines.map((l) => l.reading_bot_ids)).toEqual([undefined, ['bot~shop_bot']]);
+});

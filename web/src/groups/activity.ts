@@ -17,6 +17,7 @@ const triggers = [
   'MembersJoined',
   'MemberLeft',
   'MemberRemoved',
+  'RoleChanged',
   'GroupChanged',
   'GroupPhotoChanged',
   'MessagesExpired',

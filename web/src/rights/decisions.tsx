@@ -13,7 +13,6 @@ export function Effect({ case: c, decision }: OutcomeFieldsProps) {
     EXPORT: c.request?.letter ? strings.letterExportEffect : strings.exportEffect,
     ERASE: strings.eraseEffect,
     RESTRICT: strings.restrictEffect,
-    DISCLOSE: strings.discloseEffect,
   };
   const text = effects[decision.outcome!] ?? (c.copies?.length && strings.closeEffect);
   return text ? <p class="small">{text}</p> : null;
@@ -106,6 +105,37 @@ export const HoldDetails = ({ decision: { renew, scope, keep_deadline } }: Outco
     {joinLabels(renew ? strings.renew : describeScope(scope), keep_deadline ? strings.keepDeadline : '')}
   </p>
 );
+
+export function DisclosureFields({ decision, set }: OutcomeFieldsProps) {
+  const { notice_forbidden = false } = decision;
+  return (
+    <>
+      <p class="small">{strings.discloseEffect}</p>
+      <ul class="rows">
+        <Switch
+          name={strings.forbidNotice}
+          hint={strings.forbidNoticeHint}
+          on={notice_forbidden}
+          set={(notice_forbidden) => set({ notice_forbidden, notice_delay_days: undefined })}
+        />
+      </ul>
+      {!notice_forbidden && (
+        <Input
+          label={strings.noticeDelay}
+          pattern="[0-9]{0,4}"
+          set={(days) => set({ notice_delay_days: Number(days) || undefined })}
+        />
+      )}
+      <DisclosureDetails decision={decision} />
+    </>
+  );
+}
+
+/** DisclosureDetails tells the approver whether and when the user is notified. */
+export function DisclosureDetails({ decision: { notice_forbidden, notice_delay_days } }: OutcomeDetailsProps) {
+  if (notice_delay_days) return <p class="small">{strings.notifiedAfter(notice_delay_days)}</p>;
+  return <p class="small">{notice_forbidden ? strings.notNotified : strings.notified}</p>;
+}
 
 const utcDate = (at?: number) => (at ? new Date(at).toJSON()?.slice(0, 10) : '…');
 

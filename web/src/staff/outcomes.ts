@@ -42,7 +42,13 @@ export const outcomes: Partial<Record<CaseDecisionOutcome, OutcomeForm>> = {
     Fields: rights.HoldFields,
     Details: rights.HoldDetails,
   },
-  DISCLOSE: { key: 'i', destructive: true, Fields: rights.Effect },
+  DISCLOSE: {
+    key: 'i',
+    destructive: true,
+    initial: (c) => ({ notice_forbidden: c.confidential }),
+    Fields: rights.DisclosureFields,
+    Details: rights.DisclosureDetails,
+  },
 
   NOTIFY: { key: 'b', ...notifyForm },
 };

@@ -180,7 +180,7 @@ export const en = {
   newHere: 'This device is new',
   newHereSays: (when: string) => `Approve this device from another one, or wait until ${when}.`,
   activity: 'Recent activity',
-  noActivity: 'Sign-ins and actions that apps take on your behalf will appear here.',
+  noActivity: 'Sign-ins, settings changes and actions that apps take on your behalf will appear here.',
   earlier: 'Show earlier',
   byKey: (name: string) => `by “${name}”`,
   ways: {
@@ -192,6 +192,14 @@ export const en = {
     OTHER_DEVICE: 'QR code',
     SECOND_PASSWORD: 'Second password',
     RECOVERY_MAIL: 'Recovery email',
+  },
+  settingAreas: {
+    privacy: 'Privacy',
+    blocks: 'Blocked users',
+    profile: 'Profile',
+    notifications: 'Notifications',
+    consents: 'Consents',
+    deletion: 'Account deletion',
   },
   happened: {
     SIGNED_IN: 'Signed in',
@@ -207,6 +215,8 @@ export const en = {
     RESET_ASKED: 'Reset requested',
     RESET_STOPPED: 'Reset canceled',
     USERNAME_CHANGED: 'Username released',
+    SETTING_CHANGED: 'Settings changed',
+    REPORT_SENT: 'You sent a report',
     APP_ACTED: 'An app acted on your behalf',
     SUSPENDED: 'Suspended',
     QUESTIONS_AUDITED: 'The server admin viewed your assistant history',

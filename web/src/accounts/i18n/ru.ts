@@ -180,7 +180,7 @@ export const ru: Strings = {
   newHere: 'Это новое устройство',
   newHereSays: (when) => `Подтвердите вход с другого устройства или дождитесь снятия ограничения (${when}).`,
   activity: 'Недавние действия',
-  noActivity: 'Пока ничего. Здесь появятся входы и действия приложения от вашего имени.',
+  noActivity: 'Здесь появятся входы, изменения настроек и действия приложений от вашего имени.',
   earlier: 'Показать более ранние',
   byKey: (name) => `ключ «${name}»`,
   ways: {
@@ -192,6 +192,14 @@ export const ru: Strings = {
     OTHER_DEVICE: 'QR-код',
     SECOND_PASSWORD: 'Второй пароль',
     RECOVERY_MAIL: 'Резервная почта',
+  },
+  settingAreas: {
+    privacy: 'Конфиденциальность',
+    blocks: 'Заблокированные',
+    profile: 'Профиль',
+    notifications: 'Уведомления',
+    consents: 'Согласия',
+    deletion: 'Удаление аккаунта',
   },
   happened: {
     SIGNED_IN: 'Вход',
@@ -207,6 +215,8 @@ export const ru: Strings = {
     RESET_ASKED: 'Запрошен сброс',
     RESET_STOPPED: 'Сброс отменён',
     USERNAME_CHANGED: 'Имя пользователя освобождено',
+    SETTING_CHANGED: 'Настройки изменены',
+    REPORT_SENT: 'Вы отправили жалобу',
     APP_ACTED: 'Приложение действовало от вашего имени',
     SUSPENDED: 'Доступ приостановлен',
     QUESTIONS_AUDITED: 'Администратор сервера просмотрел историю ваших вопросов ассистентам',

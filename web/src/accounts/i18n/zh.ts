@@ -164,7 +164,7 @@ export const zh: Strings = {
   newHere: '这是一台新设备',
   newHereSays: (when) => `请在其他设备上确认此次登录，或在 ${when} 之后重试。`,
   activity: '最近操作',
-  noActivity: '暂无记录。登录以及应用以你的名义进行的操作会显示在这里。',
+  noActivity: '登录、设置更改以及应用以你的名义执行的操作会显示在这里。',
   earlier: '显示更早的记录',
   byKey: (name) => `由“${name}”执行`,
   ways: {
@@ -176,6 +176,14 @@ export const zh: Strings = {
     OTHER_DEVICE: '二维码',
     SECOND_PASSWORD: '两步验证密码',
     RECOVERY_MAIL: '恢复邮箱',
+  },
+  settingAreas: {
+    privacy: '隐私',
+    blocks: '黑名单',
+    profile: '个人资料',
+    notifications: '通知',
+    consents: '授权同意',
+    deletion: '账号注销',
   },
   happened: {
     SIGNED_IN: '已登录',
@@ -191,6 +199,8 @@ export const zh: Strings = {
     RESET_ASKED: '已申请重置',
     RESET_STOPPED: '已取消重置',
     USERNAME_CHANGED: '已释放用户名',
+    SETTING_CHANGED: '设置已更改',
+    REPORT_SENT: '你提交了举报',
     APP_ACTED: '应用以你的名义操作',
     SUSPENDED: '已停用',
     QUESTIONS_AUDITED: '服务器管理员查看了你的助手提问记录',

@@ -23,6 +23,8 @@ export const en = {
     removed: (by: string, users: string, _plural: boolean) => `${by || 'An admin'} removed ${users}`,
     renamed: (by: string, name: string, _plural: boolean) =>
       by ? `${by} changed the name to “${name}”` : `Name changed to “${name}”`,
+    botReadsAll: (bot: string) => `${bot} can read all messages in this group`,
+    botPromoted: (by: string, bot: string, _plural: boolean) => `${by || 'An admin'} made ${bot} an admin`,
     photoChanged: (by: string, _plural: boolean): string => (by ? `${by} changed the photo` : 'Photo changed'),
     photoRemoved: (by: string, _plural: boolean): string => (by ? `${by} removed the photo` : 'Photo removed'),
   },

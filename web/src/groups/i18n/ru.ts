@@ -25,6 +25,9 @@ export const ru: Strings = {
     removed: (by, users, plural) => (by ? `${by} ${past('удалил', plural)} ${users}` : `Из группы удалили ${users}`),
     renamed: (by, name, plural) =>
       by ? `${by} ${past('изменил', plural)} название на «${name}»` : `Название изменено на «${name}»`,
+    botReadsAll: (bot) => `${bot} может читать все сообщения в группе`,
+    botPromoted: (by, bot, plural) =>
+      by ? `${by} ${past('назначил', plural)} ${bot} администратором` : `${bot} теперь администратор`,
     photoChanged: (by, plural) => (by ? `${by} ${past('изменил', plural)} фото` : 'Фото изменено'),
     photoRemoved: (by, plural) => (by ? `${by} ${past('удалил', plural)} фото` : 'Фото удалено'),
   },

@@ -22,6 +22,8 @@ export const zh: Strings = {
     added: (by, users) => (by ? `${by}添加了${users}` : `${users}被添加到群组`),
     removed: (by, users) => (by ? `${by}将${users}移出了群组` : `${users}被移出了群组`),
     renamed: (by, name) => (by ? `${by}将名称改为“${name}”` : `名称已改为“${name}”`),
+    botReadsAll: (bot) => `${bot}可以读取本群的所有消息`,
+    botPromoted: (by, bot) => (by ? `${by}将${bot}设为管理员` : `${bot}已成为管理员`),
     photoChanged: (by) => (by ? `${by}更换了群头像` : '头像已更换'),
     photoRemoved: (by) => (by ? `${by}移除了群头像` : '头像已移除'),
   },

@@ -180,7 +180,7 @@ export const en = {
   accountEndsSays: (when: string) => `Deletion is scheduled for ${when}. You can cancel until then.`,
   keepAccount: 'Keep my account',
   idle: 'Delete my account if away for',
-  idleSays: 'Come online at least once in this period to keep your account.',
+  idleSays: 'Come online at least once in this period to keep your account. You’ll be warned before it’s deleted.',
   idleNever: 'Never',
 
   yourData: 'Your data',

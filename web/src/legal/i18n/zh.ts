@@ -134,7 +134,7 @@ export const zh: Strings = {
   accountEndsSays: (when: string) => `所有数据将于 ${when} 删除，此前可撤销注销。`,
   keepAccount: '撤销注销',
   idle: '长期未登录自动注销',
-  idleSays: '在此期限内未上线，账号将自动注销。',
+  idleSays: '在此期限内未上线，账号将自动注销。注销前会提醒你。',
   idleNever: '永不',
 
   yourData: '你的数据',

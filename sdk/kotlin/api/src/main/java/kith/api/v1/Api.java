@@ -120,7 +120,7 @@ public final class Api {
       return new Method<>("Accounts.Get", GetAccountRequest.getDefaultInstance(), GetAccountResponse.getDefaultInstance(), Method.Always | Method.Query, 0, 0);
     }
 
-    /** Accounts.SetIdleDays sets how many days the caller's account may be inactive before it is deleted automatically. AccountIdle warns the user 14 days in advance. */
+    /** Accounts.SetIdleDays sets how many days the caller's account may be inactive before it is deleted automatically. AccountIdle warns the user 30, 7 and 1 days in advance. */
     public static Method<SetIdleDaysRequest, SetIdleDaysResponse> setIdleDays() {
       return new Method<>("Accounts.SetIdleDays", SetIdleDaysRequest.getDefaultInstance(), SetIdleDaysResponse.getDefaultInstance(), Method.Always, 1, 0);
     }
@@ -350,7 +350,7 @@ public final class Api {
       return new Method<>("Assistants.Stop", StopAnswerRequest.getDefaultInstance(), StopAnswerResponse.getDefaultInstance(), 0, 0, 1);
     }
 
-    /** Assistants.Grant allows an assistant to read certain data when it answers the caller. It replaces an existing grant with the same scope and conversation. In a group, the assistant uses only grants for that group, because all members see the answer. <p>It fails with `assistant_consent_required` if the caller has not consented to the purpose "assistants", and with `too_many_grants` if the caller already has 20 grants. */
+    /** Assistants.Grant allows an assistant to read certain data when it answers the caller. It replaces an existing grant with the same scope and conversation. In a group, the assistant uses only grants for that group, because all members see the answer. <p>It fails with `assistant_consent_required` if the caller has not consented to the purpose "assistants", and with `too_many_grants` if the caller already has 20 grants. <p>It fails with `encrypted_chat_unsupported` if the data is in an end-to-end encrypted conversation. */
     public static Method<GrantRequest, GrantResponse> grant() {
       return new Method<>("Assistants.Grant", GrantRequest.getDefaultInstance(), GrantResponse.getDefaultInstance(), 0, 0, 3);
     }
