@@ -4,26 +4,24 @@ import (
 	"encoding/json"
 	"fmt"
 	"testing"
+
+	"kith/internal/server/servertest"
 )
 
 func TestInvitePreviews_ShowOnlyWorkingLinks(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, t.TempDir())
 	ann, visitor := s.clientFor(t, "ann"), s.anonymousClient(t)
-	preview := func(request string, status int, part string) string {
+	preview := func(request string, status int, part string) servertest.Response {
 		t.Helper()
-		return visitor.tryCall("InvitePreviews.Get", "%s", request).Want(t, status, part).Field("photo_mime")
+		return visitor.tryCall("InvitePreviews.Get", "%s", request).Want(t, status, part)
 	}
 
 	ann.call("Profiles.Change", `{"first_name":"Ann","avatar":%q}`, s.Upload(t, "ann", "me.png", blankPNG(t, 40)))
 	personal := fmt.Sprintf(`{"link":%q}`, ann.call("PersonalLinks.Create", `{}`).Field("token"))
-	if got := preview(personal, 200, `"name":"Ann"`); got != "image/png" {
-		t.Errorf("photo_mime = %q, want image/png", got)
-	}
+	preview(personal, 200, `"name":"Ann"`).Want(t, 200, `"photo_mime":"image/png"`)
 	ann.call("Privacy.Set", `{"act":"SEE_PROFILE","audience":"CONTACTS"}`)
-	if got := preview(personal, 200, `"name":"Ann"`); got != "" {
-		t.Errorf("photo_mime of a hidden photo = %q, want none", got)
-	}
+	preview(personal, 200, `"name":"Ann"`).WantNot(t, "photo")
 	ann.call("PersonalLinks.Revoke", `{}`)
 	preview(personal, 404, "invite_not_found")
 
@@ -34,9 +32,7 @@ func TestInvitePreviews_ShowOnlyWorkingLinks(t *testing.T) {
 	s.MustCall(t, "ann", "Groups.Create", `{"name":"Choir","join_rule":"OPEN"}`, &group)
 	ann.call("Groups.Change", `{"conversation_id":%s,"photo":%q}`, group.ID, s.Upload(t, "ann", "choir.png", blankPNG(t, 50)))
 	s.MustCall(t, "ann", "Groups.CreateLink", fmt.Sprintf(`{"conversation_id":%s}`, group.ID), &created)
-	if got := preview(fmt.Sprintf(`{"conversation_id":%s,"link":%q}`, group.ID, created.Link.Token), 200, `"name":"Choir"`); got != "image/png" {
-		t.Errorf("photo_mime of the group = %q, want image/png", got)
-	}
+	preview(fmt.Sprintf(`{"conversation_id":%s,"link":%q}`, group.ID, created.Link.Token), 200, `"name":"Choir"`).Want(t, 200, `"photo_mime":"image/png"`)
 	preview(fmt.Sprintf(`{"conversation_id":%s,"link":"1-wrong"}`, group.ID), 404, "invite_not_found")
 	preview(`{"conversation_id":12345,"link":"1-wrong"}`, 404, "invite_not_found")
 

@@ -34,6 +34,8 @@ browserTest('a new user is greeted, finds a person, and invites a friend by link
     await press(dana, 'Find a person');
     await dana.getByRole('dialog').getByRole('searchbox').fill('Priya');
     await dana.getByRole('dialog').getByText('Priya Raman').waitFor();
+    await dana.getByRole('dialog').getByRole('searchbox').fill('Zzyzx');
+    await dana.getByText('enter their exact username, or send them your invite link').waitFor();
     await press(dana, 'Close');
 
     await press(dana, 'Share your invite link');

@@ -156,6 +156,7 @@ browserTest('who deletes their account is gone for everybody at once, and from t
   await bob.opens('Ann');
   await ann.page.getByRole('link', { name: 'Settings' }).click();
   await ann.page.getByRole('link', { name: 'Account', exact: true }).click();
+  await ann.page.getByRole('button', { name: 'Export data' }).waitFor();
   await fixture.screenshot(ann, 'settings-account');
   await ann.page.getByRole('button', { name: 'Delete account' }).click();
   const sheet = ann.page.getByRole('dialog', { name: 'Delete account' });

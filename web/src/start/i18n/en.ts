@@ -6,7 +6,7 @@ export const en = {
   findPersonHint: 'Search for someone you know',
   shareLink: 'Share your invite link',
   shareLinkHint: 'Friends can open it to message you',
-  linkOpensChat: 'Anyone with this link can see your name and start a chat with you.',
+  linkOpensChat: 'Anyone with this link can see your name and photo, and start a chat with you.',
   linkShowsProfile:
     'This link shows your profile. Because of your privacy settings, it doesn’t let people message you.',
   resetLink: 'Reset link',

@@ -6,7 +6,7 @@ export const zh: Strings = {
   findPersonHint: '搜索你认识的人',
   shareLink: '分享你的邀请链接',
   shareLinkHint: '朋友打开后即可给你发消息',
-  linkOpensChat: '任何拥有此链接的人都能看到你的姓名并与你聊天。',
+  linkOpensChat: '任何拥有此链接的人都能看到你的姓名和头像，并与你聊天。',
   linkShowsProfile: '此链接会显示你的个人资料。根据你的隐私设置，他人无法通过它给你发消息。',
   resetLink: '重置链接',
   resetLinkTitle: '重置邀请链接？',
