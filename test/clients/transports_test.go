@@ -510,7 +510,7 @@ func TestTransports_CoverEveryConversationMethod(t *testing.T) {
 		tried[trial.method] = true
 	}
 	for name, fields := range listed {
-		httpOnly := slices.Contains([]string{"Mailbox.Send", "Inline.Query", "Sponsored.Get", "Sponsored.Record", "Calls.Servers", "Messages.Export", "Groups.Add"}, name) // Their own tests check access.
+		httpOnly := slices.Contains([]string{"Mailbox.Send", "Inline.Query", "Sponsored.Get", "Sponsored.Record", "Calls.Servers", "Messages.Export", "Groups.Add", "InvitePreviews.Get"}, name) // Their own tests check access.
 		if slices.Contains(fields, "conversation_id") && !tried[name] && !httpOnly {
 			t.Errorf("%s names a conversation, and nobody tries who may call it", name)
 		}

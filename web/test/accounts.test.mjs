@@ -174,7 +174,7 @@ withAccounts(
     await bob.page.goto('about:blank');
     await bob.page.goto(await ann.page.evaluate(() => navigator.clipboard.readText()));
     await bob.sees('You’ve been invited to this chat');
-    await fixture.screenshot(bob, 'invite-group');
+    await bob.page.locator('img[src^="data:image/"]').waitFor();
     await bob.byCode(undefined, 'bob@example.org');
     await bob.enters({ 'Your name': 'Bob' });
     await bob.done();
