@@ -32,7 +32,7 @@ func Attachments(v entity.Viewer, refs []string) (attachments []*pb.Content, err
 		case f.GetMetadata() == nil || slices.Contains(refs[:i], refs[i]):
 			return nil, entity.ErrFieldInvalid.With("attachments", "must be distinct files that you have uploaded completely")
 		case f.Metadata.Bytes > MaxAttachmentBytes:
-			return nil, errAttachmentTooLarge.With(MaxAttachmentBytes >> 20)
+			return nil, ErrAttachmentTooLarge.With(MaxAttachmentBytes >> 20)
 		}
 		attachments = append(attachments, UploadContent(refs[i], f))
 	}

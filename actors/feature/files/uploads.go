@@ -44,8 +44,8 @@ func begin(tx *entity.Tx, req *pb.BeginFileRequest) (*pb.BeginFileResponse, erro
 }
 
 func beginAttachment(tx *entity.Tx, req *pb.BeginAttachmentRequest) (*pb.BeginFileResponse, error) {
-	if err := validateSize(req.Bytes, trust.MaxAttachmentBytes); err != nil {
-		return nil, err
+	if req.Bytes > trust.MaxAttachmentBytes {
+		return nil, trust.ErrAttachmentTooLarge.With(trust.MaxAttachmentBytes / mib)
 	}
 	return begin(tx, &pb.BeginFileRequest{Bytes: req.Bytes, Name: req.Name, Mime: req.Mime})
 }
