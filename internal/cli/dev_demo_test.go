@@ -89,19 +89,22 @@ func TestDemo_IsPopulatedOnce(t *testing.T) {
 		}
 		for _, d := range list.Dialogs {
 			heads[d.ConversationId] = d.State.Head
-			if d.Info.Type == pb.Conversation_CHANNEL {
-				checkDemoViews(t, ctx, s.dial(t, ctx, "ann", nil), d.ConversationId)
-			}
 		}
+		checkDemoViews(t, ctx, s.dial(t, ctx, "ann", nil), list)
 		if done, err := s.checkFiles(); err != nil || done.Objects == 0 {
 			t.Errorf("the town has the files %+v, want an image: %v", done, err)
 		}
 	}
 }
 
-// checkDemoViews checks that a channel's posts have views.
-func checkDemoViews(t *testing.T, ctx context.Context, reader *client.Client, channel uint64) {
+// checkDemoViews checks that the posts of the first channel in list have views.
+func checkDemoViews(t *testing.T, ctx context.Context, reader *client.Client, list *pb.ListDialogsResponse) {
 	t.Helper()
+	i := slices.IndexFunc(list.Dialogs, func(d *pb.DialogItem) bool { return d.Info.Type == pb.Conversation_CHANNEL })
+	if i < 0 {
+		t.Fatal("the chat list has no channel")
+	}
+	channel := list.Dialogs[i].ConversationId
 	req, views := &pb.ViewsRequest{ConversationId: channel}, &pb.ViewsResponse{}
 	page := &pb.HistoryResponse{}
 	must(t, reader.Call(ctx, "Messages.History", &pb.HistoryRequest{ConversationId: channel}, page))
