@@ -7,16 +7,22 @@
 //   evaluate(fn, arg)   runs fn in the page, and returns its result
 //   element(fn, arg)    runs fn in the page, and returns { click, type, attach } for its element, or undefined
 
-import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { shared, until, which } from './fixture.mjs';
 import { listenOnFreePort } from './signin-services.mjs';
 
 /** The size of a phone's screen, in CSS pixels. */
 const viewport = { width: 390, height: 780 };
+
+const programs = { Chromium: [], Firefox: ['firefox-esr'], WebKit: ['WebKitWebDriver', 'Xvfb'] };
+
+/** missingProgram returns a program that an engine needs and that is not installed, or undefined. */
+export const missingProgram = (engine) => programs[engine].find((program) => !which(program));
 
 /** Each engine opens a window with an empty profile. */
 export const engines = {
@@ -29,10 +35,9 @@ export const engines = {
 
   async Firefox() {
     const executablePath = which('firefox-esr');
-    assert.ok(executablePath, 'firefox-esr is not installed');
     const { launch } = await import('puppeteer-core');
     const browser = await launch({ browser: 'firefox', executablePath, defaultViewport: viewport, timeout: 120_000 });
-    const [page] = await browser.pages();
+    const page = await browser.newPage();
     const attach = (element, path) => element.uploadFile(path);
     return { ...pageCommands(page, attach), close: () => browser.close() };
   },
@@ -58,36 +63,42 @@ const pageCommands = (page, attach) => ({
   },
 });
 
-/** WebKit's toolbar is wider than a phone, so the page is scaled up. */
-const webkitScale = 1.5;
+/** gtkConfig returns a directory with a GTK style that lets WebKit's toolbar become as narrow as a phone. */
+async function gtkConfig() {
+  const dir = await mkdtemp(join(tmpdir(), 'kith-webkit-'));
+  await mkdir(join(dir, 'gtk-3.0'));
+  await writeFile(join(dir, 'gtk-3.0/gtk.css'), '* { min-width: 0; margin: 0; padding: 0; }');
+  return dir;
+}
 
 async function webkitWindow() {
-  assert.ok(which('WebKitWebDriver') && which('Xvfb'), 'webkit2gtk-driver or xvfb is not installed');
   const xvfb = spawn('Xvfb', ['-displayfd', '1', '-nolisten', 'tcp', '-screen', '0', '1280x1280x24'], {
     stdio: ['ignore', 'pipe', 'ignore'],
   });
   const [display] = await once(createInterface(xvfb.stdout), 'line');
   const [probe, port] = await listenOnFreePort();
   await once(probe.close(), 'close');
+  const config = await gtkConfig();
   const service = spawn('WebKitWebDriver', [`--port=${port}`], {
     stdio: 'ignore',
     env: {
       ...process.env,
       DISPLAY: `:${display}`,
-      GDK_DPI_SCALE: `${webkitScale}`,
+      XDG_CONFIG_HOME: config,
       WEBKIT_DISABLE_COMPOSITING_MODE: '1', // There is no GPU.
       WEBKIT_DISABLE_SANDBOX_THIS_IS_DANGEROUS: '1', // Containers often forbid the sandbox.
     },
   });
-  const stop = () => {
+  const stop = async () => {
     service.kill();
     xvfb.kill();
+    await rm(config, { recursive: true, force: true });
   };
   try {
     const driver = await connect(`http://127.0.0.1:${port}`);
     return { ...webDriverCommands(driver), close: () => driver.quit().finally(stop) };
   } catch (error) {
-    stop();
+    await stop();
     throw error;
   }
 }
@@ -104,7 +115,7 @@ async function connect(url) {
   await driver
     .manage()
     .window()
-    .setRect({ width: viewport.width * webkitScale, height: viewport.height * webkitScale, x: 0, y: 0 });
+    .setRect({ ...viewport, x: 0, y: 0 });
   return driver;
 }
 

@@ -5,13 +5,14 @@ import { writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { browserTest } from './browser-test.mjs';
+import { missingProgram } from './engines.mjs';
 import { Newcomer } from './newcomer.mjs';
 import { sampleImage } from './samples.mjs';
 import { Server } from './server.mjs';
 
 const secretChat = '.dialogs a:has(.lock.secret)';
 
-async function firstDay(ann, bob, photo) {
+async function inviteByLink(ann, bob) {
   await ann.visits();
   await ann.signsUp('ann_lee');
   await ann.presses(/^Share your invite link/);
@@ -27,8 +28,9 @@ async function firstDay(ann, bob, photo) {
   await ann.opens(/Hello Ann/);
   await ann.writes('Hello Bob');
   await bob.reads('Hello Bob');
+}
 
-  // Nobody has reloaded yet.
+async function startSecretChat(ann, bob, photo) {
   await ann.presses(/^More$/);
   await ann.presses(/^Start secret chat$/);
   await ann.sees(/^Secret chat$/, 'h1 .lock');
@@ -36,26 +38,40 @@ async function firstDay(ann, bob, photo) {
   await ann.sendsPhoto(photo);
   await bob.opens(/Ann/, secretChat);
   await bob.reads('A secret');
+}
 
+async function sharePhotoInGroup(ann, bob, photo) {
   await ann.presses(/^Back to chats$/);
-  await ann.presses(/^New chat$/);
-  await ann.types(/username/i, 'bob_ray');
-  await ann.presses(/^Bob/);
+  await ann.presses(/^New chat/);
+  await ann.types(/username/, 'bob_ray');
+  await ann.presses(/Bob @bob_ray/);
   await ann.presses(/^Group or channel$/);
   await ann.types(/^Name$/, 'Hikers');
   await ann.presses(/^Create$/);
   await bob.opens(/Hikers/);
   await bob.sendsPhoto(photo);
   await ann.seesPhoto();
+}
 
+async function continueSecretChat(ann, bob) {
   for (const person of [ann, bob]) {
-    await person.window.reload();
-    await person.seesPhoto();
     await person.opens(/Photo/, secretChat);
     await person.seesPhoto();
   }
   await bob.writes('Still a secret');
   await ann.reads('Still a secret');
+}
+
+async function firstDay([ann, bob], photo, profile) {
+  const offersEncryption = profile !== 'easemob';
+  await inviteByLink(ann, bob);
+  if (offersEncryption) await startSecretChat(ann, bob, photo);
+  await sharePhotoInGroup(ann, bob, photo);
+  for (const person of [ann, bob]) {
+    await person.window.reload();
+    await person.seesPhoto();
+  }
+  if (offersEncryption) await continueSecretChat(ann, bob);
 }
 
 const runs = [
@@ -65,13 +81,15 @@ const runs = [
 
 for (const [engine, profile] of runs)
   browserTest(`the first day works in ${engine} under ${profile}`, async (fixture, t) => {
+    const missing = missingProgram(engine);
+    if (missing && !process.env.CI) return t.skip(`${missing} is not installed`);
     fixture.server = await Server.init(profile);
     const photo = join(fixture.server.dir, 'photo.jpg');
     await writeFile(photo, (await sampleImage('dusk', 800, 500)).buffer);
     const people = [];
     try {
       for (const name of ['Ann', 'Bob']) people.push(await Newcomer.open(name, engine, fixture.server));
-      await firstDay(...people, photo);
+      await firstDay(people, photo, profile);
       for (const { name, proxy } of people) assert.deepEqual(proxy.errors, [], `${name}'s page has errors`);
     } catch (error) {
       for (const person of people) {

@@ -5,13 +5,20 @@ import { engines } from './engines.mjs';
 import { until } from './fixture.mjs';
 import { RecordingProxy } from './recording-proxy.mjs';
 
-/** find runs in the page. It returns the last visible, enabled element with a label, within the open sheet if any. */
+/**
+ * find runs in the page. It returns the last visible, enabled element with a label, within the open sheet if any.
+ * It returns null for a control that a tap would miss.
+ */
 function find({ selector, label }) {
   const scope = document.querySelector('dialog[open]') ?? document;
   const labelOf = (element) => (element.getAttribute('aria-label') ?? element.innerText).trim();
   const matches = (element) =>
     element.checkVisibility() && !element.disabled && new RegExp(label).test(labelOf(element));
-  return [...scope.querySelectorAll(selector)].findLast(matches) ?? null;
+  const found = [...scope.querySelectorAll(selector)].findLast(matches);
+  if (!found?.matches('button, a, label')) return found ?? null;
+  found.scrollIntoView({ block: 'nearest' });
+  const { x, y, width, height } = found.getBoundingClientRect();
+  return found.contains(document.elementFromPoint(x + width / 2, y + height / 2)) ? found : null;
 }
 
 /** layoutFaults runs in the page. It returns what a user could not reach or read on a phone. */
