@@ -21,8 +21,9 @@ const trailing = /[.,;:!?'*([{]|(?![!-~])\p{P}/u;
  * The top-level domains that make a host a link even without a path. Others would match "main.py" and
  * "done.It". The server checks SEND_LINKS with the same list, in actors/conversation/content_rights.go.
  */
-export const commonTLDs = `ai app ar au biz br ca ch cn co com cz de dev dk edu es eu fi fm fr gg gov gr hk hu
-ie il info io ir jp kr kz me mx net nl nz org pt ro ru se sg tr tv tw ua uk uz vn xyz za`.split(/\s/);
+export const commonTLDs = `ae ai app ar au az ba bd biz br ca ch cl cn co com cy cz de dev dk ec edu ee eg es eu
+fi fm fr gg gh gov gr hk hr hu ie il info io ir jp ke kr kz lk lt lu lv ma me mil mn mx net ng nl np nu nz org
+pe ph pt qa ro ru sa se sg si sk th tj tn tr tv tw tz ua ug uk uy uz ve vn xyz za`.split(/\s/);
 
 const linkify = new LinkifyIt({ fuzzyLink: true }).tlds(commonTLDs, true);
 

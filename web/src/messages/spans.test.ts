@@ -61,7 +61,7 @@ describe('a link', () => {
     expect(drawn(marked.replace(/[⟦⟧]/g, ''))).toBe(marked.replaceAll('⟦', '<link>').replaceAll('⟧', '</>')),
   );
   it('has the same top-level domains as on the server', () =>
-    expect(/commonTLDs = .*`([^`]+)`/.exec(serverSource)![1]!.trim().split(/\s+/)).toEqual(commonTLDs));
+    expect(/commonTLDs = (.+?)\n\n/s.exec(serverSource)![1]!.match(/[a-z]+/g)).toEqual(commonTLDs));
   it('gets a scheme', () =>
     expect(links('a.com ann@www.a.org log.info(x)')).toEqual(['https://a.com', 'mailto:ann@www.a.org']));
   it('ends before the signs of the sentence', () => {
