@@ -6,7 +6,7 @@ import { titleOf } from './dialogs/list.tsx';
 import { load, save } from './store/persist.ts';
 import { laneOf, droppedCount, type OutboxItem } from './store/outbox.ts';
 import { dialog } from './store/state.ts';
-import { formatDateTime, t } from './i18n/all.ts';
+import { formatDateTime, t } from './i18n/index.ts';
 import { Icon } from './ui/icons.tsx';
 
 /** OutboxWarning shows one expired change at a time, so that the user sees each before dismissing it. */

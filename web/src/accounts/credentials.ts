@@ -4,7 +4,7 @@ import { installation, httpCall } from '../api/http.ts';
 import type { AddCredentialRequest, CredentialItem, Proof } from '@kith/sdk/types';
 import { closeSheet } from '../ui/sheet.tsx';
 import { me, ownName, person } from '../store/state.ts';
-import { formatDateTime, t } from '../i18n/all.ts';
+import { formatDateTime, t } from '../i18n/index.ts';
 import { ownCredentials } from './state.ts';
 import {
   fetchSignInMethods,

@@ -6,7 +6,7 @@ import { call, KithError } from '../api/socket.ts';
 import type { CredentialItem, FormerCredentialItem, UnusualSignIn } from '@kith/sdk/types';
 import { closeSheet } from '../ui/sheet.tsx';
 import { navigate, toSettings } from '../route.ts';
-import { formatDateTime, t } from '../i18n/all.ts';
+import { formatDateTime, t } from '../i18n/index.ts';
 import { compactNumber } from '../i18n/digits.ts';
 import { add, withReauthentication, stopNewNumber } from './credentials.ts';
 import { parseLinkTicket, signUpRoute, ownCredentials, reclaimedRoute } from './state.ts';

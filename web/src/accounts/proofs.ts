@@ -5,7 +5,7 @@ import { installation, httpCall, signInTenant } from '../api/http.ts';
 import { inPortal } from '../api/session.ts';
 import { KithError } from '../api/socket.ts';
 import type { FinishSignInRequest, Proof, SendCodeRequest, SignInMethodsResponse } from '@kith/sdk/types';
-import { language, t } from '../i18n/all.ts';
+import { language, t } from '../i18n/index.ts';
 import { addressKind } from './address.ts';
 import { solveProofOfWork } from './proof-of-work.ts';
 import { progress, type ShowStep, type Step } from './step.tsx';

@@ -5,7 +5,7 @@ import { KithError } from '../api/socket.ts';
 import type { CredentialItem, FinishSignInRequest, Proof, SecondFactor, ReclaimItem } from '@kith/sdk/types';
 import { closeSheet } from '../ui/sheet.tsx';
 import { me } from '../store/state.ts';
-import { formatDateTime, t } from '../i18n/all.ts';
+import { formatDateTime, t } from '../i18n/index.ts';
 import {
   fetchSignInMethods,
   byKnownAddress,

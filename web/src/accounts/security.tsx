@@ -6,7 +6,7 @@ import { call, connected } from '../api/socket.ts';
 import type { CredentialItem, SecurityEntry, SecurityLogResponse } from '@kith/sdk/types';
 import { Icon } from '../ui/icons.tsx';
 import { RowLabel, Rows } from '../ui/rows.tsx';
-import { formatShortTime, formatDateTime } from '../i18n/all.ts';
+import { formatShortTime, formatDateTime } from '../i18n/index.ts';
 import {
   changeNumber,
   withReauthentication,

@@ -6,7 +6,7 @@ import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
 import { KithError } from '../api/socket.ts';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { strings } from './strings.ts';
 
 const kinds = {

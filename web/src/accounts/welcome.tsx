@@ -7,7 +7,7 @@ import { installation, httpCall, sharedStorage, acceptTokens } from '../api/http
 import type { KithError } from '../api/socket.ts';
 import { clearSession, inPortal, saveSession, randomId, type Session } from '../api/session.ts';
 import type { FinishSignInRequest, Proof, SecondFactor } from '@kith/sdk/types';
-import { formatList, formatDateTime, t } from '../i18n/all.ts';
+import { formatList, formatDateTime, t } from '../i18n/index.ts';
 import { signUpRoute, reclaimedRoute } from './state.ts';
 import { addressKind } from './address.ts';
 import { useInvitation, type Invitation } from './invitation.ts';

@@ -15,7 +15,7 @@ import { navigate } from '../route.ts';
 import { fetchAllPages } from '../store/resource.ts';
 import { enqueue, lastError } from '../store/outbox.ts';
 import { dialog, me } from '../store/state.ts';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { promptText, withoutToast } from '../tribes/actions.tsx';
 import { report } from '../cases/open.ts';
 import { toPost } from '../tribes/common.tsx';

@@ -9,7 +9,7 @@ import { cancel } from '../files/send.ts';
 import { Icon } from '../ui/icons.tsx';
 import { pending, enqueue } from '../store/outbox.ts';
 import { me } from '../store/state.ts';
-import { formatNumber, t } from '../i18n/all.ts';
+import { formatNumber, t } from '../i18n/index.ts';
 import { useQuery, useAuthors, usePagedQuery } from '../tribes/queries.ts';
 import { toPost } from '../tribes/common.tsx';
 import { ratios } from '../tribes/post.tsx';

@@ -8,7 +8,7 @@ import { Icon } from '../ui/icons.tsx';
 import { RowLabel } from '../ui/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
 import type { Dialog } from '../store/dialog.ts';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { askConsent, Policy, modelLocation } from './consent.tsx';
 import { grantSheet, rangeLabel, revoke, expiryLabel, useGrants } from './grants.tsx';
 import { assistant, catalog } from './catalog.ts';

@@ -7,7 +7,7 @@ import { Rows, Switch } from '../ui/rows.tsx';
 import { Skeleton } from '../ui/skeleton.tsx';
 import { consents } from '../legal/consent-state.ts';
 import { nameOf, person } from '../store/state.ts';
-import { formatList, formatDateTime, t } from '../i18n/all.ts';
+import { formatList, formatDateTime, t } from '../i18n/index.ts';
 import { askConsent } from './consent.tsx';
 import { improvementPurpose, catalog, purpose } from './catalog.ts';
 import { fieldName } from './receipt.tsx';

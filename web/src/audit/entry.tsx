@@ -3,7 +3,7 @@
 import type { ComponentChildren } from 'preact';
 import type { AuditEntry } from '@kith/sdk/types';
 import { joinLabels, label } from '../cases/labels.ts';
-import { formatDateTime } from '../i18n/all.ts';
+import { formatDateTime } from '../i18n/index.ts';
 import { strings } from './strings.ts';
 import './audit.css';
 

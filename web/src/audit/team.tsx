@@ -6,7 +6,7 @@ import type { StaffMemberRole, StaffRosterEntry } from '@kith/sdk/types';
 import { HelpRow, useCommand } from '../cases/forms.tsx';
 import { joinLabels, label } from '../cases/labels.ts';
 import { peoplePickerSheet } from '../groups/people-picker.tsx';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { me, nameOf, person } from '../store/state.ts';
 import { useQuery } from '../tribes/queries.ts';
 import { PersonAvatar } from '../ui/avatar.tsx';

@@ -1,7 +1,7 @@
 // The actions of inline keyboard buttons.
 
 import type { KeyboardButton } from '@kith/sdk/types';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { confirmLink } from '../messages/formatted.tsx';
 import { isSafeUrl } from '../messages/spans.ts';
 import type { Dialog } from '../store/dialog.ts';

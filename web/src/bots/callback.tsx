@@ -3,7 +3,7 @@
 import { randomId } from '../api/session.ts';
 import { call } from '../api/socket.ts';
 import type { CallbackAnswered } from '@kith/sdk/types';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { botUsername } from '../store/dialog.ts';
 import type { Message } from '@kith/sdk/log';
 import { lastError } from '../store/outbox.ts';

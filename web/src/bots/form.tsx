@@ -4,7 +4,7 @@ import { useSignal } from '@preact/signals';
 import { httpCall } from '../api/http.ts';
 import { call, connected, type KithError } from '../api/socket.ts';
 import type { BotInfo, BotSettings } from '@kith/sdk/types';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { fetchProfiles } from '../store/sync.ts';
 import { Switch } from '../ui/rows.tsx';
 import { PremiumHint } from '../premium/prompts.tsx';

@@ -4,7 +4,7 @@ import type { Quote } from '@kith/sdk/types';
 import { call } from '../api/socket.ts';
 import { quoteText } from '../catchup/quotes.ts';
 import { usePages } from '../groups/pagination.ts';
-import { formatShortDate, t } from '../i18n/all.ts';
+import { formatShortDate, t } from '../i18n/index.ts';
 import { may } from '../messages/actions.tsx';
 import { ChatChecklist } from '../messages/forward-sheet.tsx';
 import { navigate, route, toChat } from '../route.ts';

@@ -2,7 +2,7 @@
 
 import { useSignal } from '@preact/signals';
 import { isPhoneNumber } from '../cards/contact-card.tsx';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { locate, type Failure } from '../location/sender.ts';
 import { failureMessage } from '../location/strings.ts';
 import { me, ownName, person } from '../store/state.ts';

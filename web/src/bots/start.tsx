@@ -3,7 +3,7 @@
 import { useSignal } from '@preact/signals';
 import { call, connected } from '../api/socket.ts';
 import { openSoon } from '../dialogs/direct.ts';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { MessageText } from '../messages/message-text.tsx';
 import { botUsername, type Dialog } from '../store/dialog.ts';
 import { pending } from '../store/outbox.ts';

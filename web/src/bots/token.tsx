@@ -2,7 +2,7 @@
 
 import type { BotInfo } from '@kith/sdk/types';
 import { Copy } from '../groups/link.tsx';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { CodeBlock } from '../messages/formatted.tsx';
 import { RowLabel } from '../ui/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';

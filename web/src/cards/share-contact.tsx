@@ -3,7 +3,7 @@
 import { useSignal } from '@preact/signals';
 import type { Contact } from '@kith/sdk/types';
 import { PeoplePicker } from '../groups/people-picker.tsx';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { lastSeq } from '@kith/sdk/log';
 import { enqueue } from '../store/outbox.ts';
 import { log, ownName, person } from '../store/state.ts';

@@ -3,7 +3,7 @@
 import { useEffect } from 'preact/hooks';
 import { closeCode } from '../api/socket.ts';
 import type { OwnCase } from '@kith/sdk/types';
-import { formatShortDate, t } from '../i18n/all.ts';
+import { formatShortDate, t } from '../i18n/index.ts';
 import { useQuery } from '../tribes/queries.ts';
 import { Rows } from '../ui/rows.tsx';
 import { modalCount } from '../ui/sheet.tsx';

@@ -4,7 +4,7 @@ import { useSignal } from '@preact/signals';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import { randomId } from '../api/session.ts';
 import { call } from '../api/socket.ts';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { age } from '../people/minor.ts';
 import { isAssistant } from '../store/dialog.ts';
 import { isEncrypted } from '../store/encrypted.ts';

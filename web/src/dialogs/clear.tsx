@@ -1,7 +1,7 @@
 // The confirmation for "Clear history" and "Delete chat".
 
 import { signal } from '@preact/signals';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { saveDraft, setDraft } from '../messages/drafts.ts';
 import { clearable } from '../messages/limits.ts';
 import { closeChat } from '../route.ts';

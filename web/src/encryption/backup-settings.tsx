@@ -4,7 +4,7 @@ import { backupItem, settingsItem, type BackupSettings } from '@kith/sdk/encrypt
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { connected } from '../api/socket.ts';
-import { formatDateTime, formatDuration, t } from '../i18n/all.ts';
+import { formatDateTime, formatDuration, t } from '../i18n/index.ts';
 import { RowLabel, Rows, Select, Switch } from '../ui/rows.tsx';
 import { confirm } from '../ui/sheet.tsx';
 import { backingUp, backUp, configureBackup, deleteBackup, restoreBackup } from './backup.ts';

@@ -2,7 +2,7 @@
 
 import type { ComponentChildren } from 'preact';
 import { openDirect } from '../dialogs/direct.ts';
-import { formatDuration, formatList, t } from '../i18n/all.ts';
+import { formatDuration, formatList, t } from '../i18n/index.ts';
 import { strings as peopleStrings } from '../people/strings.ts';
 import { toSettings } from '../route.ts';
 import type { Dialog } from '../store/dialog.ts';

@@ -1,6 +1,6 @@
 // The encryption rows of the chat details and profile screens.
 
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { MuteSettings } from '../push/mute.tsx';
 import { isMuted, type Dialog } from '../store/dialog.ts';
 import { Icon } from '../ui/icons.tsx';

@@ -6,7 +6,7 @@ import { useEffect } from 'preact/hooks';
 import { showStepInSheet } from '../accounts/step.tsx';
 import { KithError } from '../api/socket.ts';
 import { Copy } from '../groups/link.tsx';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { compactNumber } from '../i18n/digits.ts';
 import { QRCode } from '../ui/qr-code.tsx';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';

@@ -5,7 +5,7 @@ import { useEffect } from 'preact/hooks';
 import { useObjectUrl } from '../files/common.tsx';
 import { fetchFile, saveBlob } from '../files/fetch.ts';
 import { enqueueWithFiles } from '../files/send.ts';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
 import { decryptFile, encryptFile } from '@kith/sdk/encryption/files';
 import type { PassportDocument } from './passport.tsx';

@@ -6,7 +6,7 @@ import { useEffect } from 'preact/hooks';
 import { randomId } from '../api/session.ts';
 import { connected } from '../api/socket.ts';
 import { openFilePicker } from '../files/picker.ts';
-import { formatBytes, t } from '../i18n/all.ts';
+import { formatBytes, t } from '../i18n/index.ts';
 import { Icon } from '../ui/icons.tsx';
 import { RowLabel, Rows } from '../ui/rows.tsx';
 import { confirm } from '../ui/sheet.tsx';

@@ -3,7 +3,7 @@
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { connected } from '../api/socket.ts';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { me, nameOf, person } from '../store/state.ts';
 import { Icon } from '../ui/icons.tsx';
 import { QRCode } from '../ui/qr-code.tsx';

@@ -3,7 +3,7 @@
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { titleOf } from '../dialogs/list.tsx';
-import { formatDuration, t } from '../i18n/all.ts';
+import { formatDuration, t } from '../i18n/index.ts';
 import { closeChat, navigate, toChat, toSettings } from '../route.ts';
 import type { Dialog } from '../store/dialog.ts';
 import { enqueue, lastError } from '../store/outbox.ts';

@@ -5,7 +5,7 @@ import { effect, signal, useSignal } from '@preact/signals';
 import { Icon } from '../ui/icons.tsx';
 import { lastError } from '../store/outbox.ts';
 import { me } from '../store/state.ts';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { strings as ofTribes } from '../tribes/strings.ts';
 import { strings } from './strings.ts';
 

@@ -8,7 +8,7 @@ import { Icon } from '../ui/icons.tsx';
 import { isMinor } from '../people/minor.ts';
 import { toTribe } from '../route.ts';
 import { me } from '../store/state.ts';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { usePagedQuery } from '../tribes/queries.ts';
 import { LoadMore, EmptyState, errorMessage } from '../tribes/common.tsx';
 import { strings as ofTribes } from '../tribes/strings.ts';

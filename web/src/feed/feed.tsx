@@ -9,7 +9,7 @@ import { markSeen } from '../messages/read-marker.ts';
 import { toTribe } from '../route.ts';
 import { isMuted, type Dialog } from '../store/dialog.ts';
 import { dialog, dialogs, tribes } from '../store/state.ts';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { affectsVisibility, useNewPosts, usePagedQuery } from '../tribes/queries.ts';
 import { discoveryEnabled } from '../tribes/discovery.ts';
 import { keyOf } from '../tribes/state.ts';

@@ -7,7 +7,7 @@ import type { SetListedPageRequest } from '@kith/sdk/types';
 import { RowLabel, Rows, Switch } from '../ui/rows.tsx';
 import { parseTags } from '../nearby/tags.ts';
 import { lastError } from '../store/outbox.ts';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { useQuery } from '../tribes/queries.ts';
 import { errorMessage } from '../tribes/common.tsx';
 import { consentSetting } from './consent.ts';

@@ -10,7 +10,7 @@ import { Rows, Switch } from '../ui/rows.tsx';
 import { isMinor } from '../people/minor.ts';
 import { toTribe } from '../route.ts';
 import { lastError } from '../store/outbox.ts';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { useQuery } from '../tribes/queries.ts';
 import { EmptyState, errorMessage } from '../tribes/common.tsx';
 import { strings as ofTribes } from '../tribes/strings.ts';

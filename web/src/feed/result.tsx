@@ -7,7 +7,7 @@ import { Icon } from '../ui/icons.tsx';
 import { UserBadge } from '../ui/badge.tsx';
 import { toChat, toTribe } from '../route.ts';
 import { nameOf } from '../store/state.ts';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { TribeAvatar } from '../tribes/common.tsx';
 import { PostLoader } from '../tribes/post.tsx';
 import { strings as ofTribes } from '../tribes/strings.ts';

@@ -3,7 +3,7 @@
 import { useSignal } from '@preact/signals';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
 import { lastError } from '../store/outbox.ts';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { toJpeg } from './inspect.ts';
 import { useObjectUrl } from './common.tsx';
 import { enqueueWithFiles } from './send.ts';

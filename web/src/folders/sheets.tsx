@@ -1,7 +1,7 @@
 // The sheets that list the user's folders: one to manage them, and one to add a chat to them.
 
 import type { ChatFolder } from '@kith/sdk/types';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import type { Dialog } from '../store/dialog.ts';
 import { Icon } from '../ui/icons.tsx';
 import { Lazy } from '../ui/lazy.tsx';

@@ -8,7 +8,7 @@ import { Select, Rows } from '../ui/rows.tsx';
 import { Skeleton } from '../ui/skeleton.tsx';
 import { fullPreviewText } from '../messages/preview.ts';
 import { nameOf, person } from '../store/state.ts';
-import { formatShortTime, formatDuration, formatDateTime, t } from '../i18n/all.ts';
+import { formatShortTime, formatDuration, formatDateTime, t } from '../i18n/index.ts';
 import { rightNames, roleSummary } from './moderation.tsx';
 import { usePages } from './pagination.ts';
 import { strings } from './strings.ts';

@@ -8,7 +8,7 @@ import { blocked } from '../people/blocked.tsx';
 import type { Dialog } from '../store/dialog.ts';
 import { nameOf, person } from '../store/state.ts';
 import { onEvent } from '../store/sync.ts';
-import { formatList, t } from '../i18n/all.ts';
+import { formatList, t } from '../i18n/index.ts';
 
 /** Look up 10 users per request, and check only the 100 most recently blocked. */
 const [atOnce, most] = [10, 100];

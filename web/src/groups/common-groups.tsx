@@ -4,7 +4,7 @@ import { useEffect } from 'preact/hooks';
 import { titleOf } from '../dialogs/list.tsx';
 import { ChatAvatar } from '../ui/avatar.tsx';
 import { toChat } from '../route.ts';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { commonGroups, loadAcquaintances } from './acquaintances.ts';
 import { memberCountLabel } from './presence.ts';
 

@@ -8,7 +8,7 @@ import { useAutoDelete } from '../messages/autodelete.ts';
 import { toChat } from '../route.ts';
 import { moderates, type Dialog } from '../store/dialog.ts';
 import { enqueue } from '../store/outbox.ts';
-import { formatDuration, t } from '../i18n/all.ts';
+import { formatDuration, t } from '../i18n/index.ts';
 
 export const encryptionRows = () => import('../encryption/details.tsx');
 

@@ -15,7 +15,7 @@ import { toChat } from '../route.ts';
 import { isSaved, isService, type Dialog } from '../store/dialog.ts';
 import { me, person } from '../store/state.ts';
 import { trackConversation } from '../store/sync.ts';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { CommonGroups } from './common-groups.tsx';
 import { AutoDelete, Encryption, encryptionRows, Files } from './detail-rows.tsx';
 import { Modes } from './modes.tsx';

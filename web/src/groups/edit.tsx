@@ -4,7 +4,7 @@ import { useSignal } from '@preact/signals';
 import type { GetGroupResponse } from '@kith/sdk/types';
 import { closeSheet, Sheet } from '../ui/sheet.tsx';
 import { enqueue } from '../store/outbox.ts';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { usePhotoField } from './photo-field.tsx';
 
 export const editGroupSheet = (group: GetGroupResponse) => () => {

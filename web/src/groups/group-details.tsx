@@ -11,7 +11,7 @@ import { nearbyEnabled } from '../nearby/state.ts';
 import { PublicLink } from '../public/settings.tsx';
 import { MuteSettings } from '../push/mute.tsx';
 import type { Dialog } from '../store/dialog.ts';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { AutoDelete, Encryption, Files } from './detail-rows.tsx';
 import { editGroupSheet } from './edit.tsx';
 import { useGroup } from './group.ts';

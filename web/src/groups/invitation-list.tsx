@@ -4,7 +4,7 @@ import { ChatAvatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { route, toChat } from '../route.ts';
 import { nameOf, person } from '../store/state.ts';
-import { formatShortTime, t } from '../i18n/all.ts';
+import { formatShortTime, t } from '../i18n/index.ts';
 import { invitations } from './invitations.ts';
 import { asDialog } from './join.tsx';
 

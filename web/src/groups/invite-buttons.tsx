@@ -9,7 +9,7 @@ import { fetchAllPages } from '../store/resource.ts';
 import { me } from '../store/state.ts';
 import { Icon } from '../ui/icons.tsx';
 import { openSheet, Sheet } from '../ui/sheet.tsx';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { inviteSheet } from './invite.tsx';
 import { Link, linkTo } from './link.tsx';
 import { strings } from './strings.ts';

@@ -9,7 +9,7 @@ import { closeSheet, confirm, openSheet, Sheet } from '../ui/sheet.tsx';
 import { Skeleton } from '../ui/skeleton.tsx';
 import { enqueue } from '../store/outbox.ts';
 import { me, nameOf, person } from '../store/state.ts';
-import { formatFutureTime, formatDuration, formatNumber, t } from '../i18n/all.ts';
+import { formatFutureTime, formatDuration, formatNumber, t } from '../i18n/index.ts';
 import { Copy, linkTo } from './link.tsx';
 import { expiryAfter, durations } from './moderation.tsx';
 import { usePages } from './pagination.ts';

@@ -2,7 +2,7 @@
 
 import { openSheet, closeSheet, Sheet } from '../ui/sheet.tsx';
 import { nameOf, person } from '../store/state.ts';
-import { formatList, t } from '../i18n/all.ts';
+import { formatList, t } from '../i18n/index.ts';
 import { invite, type InviteResult } from './acquaintances.ts';
 import { Link } from './link.tsx';
 import { peoplePickerSheet } from './people-picker.tsx';

@@ -17,7 +17,7 @@ import { discard, enqueue, type OutboxItem } from '../store/outbox.ts';
 import { pendingMessages } from '../store/pending-messages.ts';
 import { nameOf, person } from '../store/state.ts';
 import { onEvent, scheduleSync } from '../store/sync.ts';
-import { formatFutureTime, t } from '../i18n/all.ts';
+import { formatFutureTime, t } from '../i18n/index.ts';
 import { invitations } from './invitations.ts';
 import { GroupHeader } from './header.tsx';
 import { departures } from './presence.ts';

@@ -5,7 +5,7 @@ import { confirm } from '../ui/sheet.tsx';
 import { navigate } from '../route.ts';
 import type { Dialog } from '../store/dialog.ts';
 import { enqueue } from '../store/outbox.ts';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 
 /**
  * Leave renders the leave and delete actions. An owner must transfer ownership before leaving a chat with

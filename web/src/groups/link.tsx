@@ -2,7 +2,7 @@
 
 import { useSignal } from '@preact/signals';
 import { toChat, toInvite, toUsername } from '../route.ts';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 
 const within = (conversation: number, token?: string) => `${toChat(conversation)}${token ? `/join/${token}` : ''}`;
 

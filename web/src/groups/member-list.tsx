@@ -20,7 +20,7 @@ import { isAssistant, isBot, type Dialog } from '../store/dialog.ts';
 import { enqueue } from '../store/outbox.ts';
 import { me, replacePeople, nameOf, person } from '../store/state.ts';
 import { onEvent } from '../store/sync.ts';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { debounceMs } from '../i18n/search.ts';
 import { inviteSheet } from './invite.tsx';
 import { applyEvent, changedMembers, mergeMembers, sortByRank } from './members.ts';

@@ -6,7 +6,7 @@ import type { GetGroupResponse } from '@kith/sdk/types';
 import { Lazy } from '../ui/lazy.tsx';
 import { isAdmin } from '../messages/actions.tsx';
 import type { Dialog } from '../store/dialog.ts';
-import { formatDuration, formatNumber, t } from '../i18n/all.ts';
+import { formatDuration, formatNumber, t } from '../i18n/index.ts';
 import { Members } from './member-list.tsx';
 import { RemovedMembers } from './removed.tsx';
 import type { Right } from './rights.ts';

@@ -9,7 +9,7 @@ import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
 import { enqueue, lastError } from '../store/outbox.ts';
 import { nameOf, person } from '../store/state.ts';
 import { serverNow } from '../store/time.ts';
-import { formatFutureTime, formatDuration, formatList, t } from '../i18n/all.ts';
+import { formatFutureTime, formatDuration, formatList, t } from '../i18n/index.ts';
 import { applicableRights, memberRights, type Right } from './rights.ts';
 import { strings } from './strings.ts';
 

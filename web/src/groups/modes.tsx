@@ -6,7 +6,7 @@ import { hasPosts, isBot, moderates, type Dialog } from '../store/dialog.ts';
 import { enqueue } from '../store/outbox.ts';
 import { updateDialog } from '../store/state.ts';
 import { scheduleSync } from '../store/sync.ts';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 
 export function Modes({ dialog: d }: { dialog: Dialog }) {
   const conversation_id = d.conversation_id!;

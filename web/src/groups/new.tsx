@@ -13,7 +13,7 @@ import { strings as ofPublic } from '../public/strings.ts';
 import { navigate, toChat } from '../route.ts';
 import { enqueue } from '../store/outbox.ts';
 import { nameOf, person } from '../store/state.ts';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { commonGroups, invite } from './acquaintances.ts';
 import { showInviteResult } from './invite.tsx';
 import { parseGroupLink } from './link.tsx';

@@ -9,7 +9,7 @@ import { PersonAvatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { openSheet, Sheet } from '../ui/sheet.tsx';
 import { me, nameOf, person, requests, type Person } from '../store/state.ts';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { hasAll, debounceMs, wordsOf } from '../i18n/search.ts';
 import { hasDirectory, searchDirectory } from '../people/directory.ts';
 import { acquaintances, loadAcquaintances } from './acquaintances.ts';

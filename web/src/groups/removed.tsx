@@ -6,7 +6,7 @@ import { PersonAvatar } from '../ui/avatar.tsx';
 import { Skeleton } from '../ui/skeleton.tsx';
 import { enqueue } from '../store/outbox.ts';
 import { nameOf, person } from '../store/state.ts';
-import { formatFutureTime, formatShortTime, t } from '../i18n/all.ts';
+import { formatFutureTime, formatShortTime, t } from '../i18n/index.ts';
 import { usePages } from './pagination.ts';
 import { strings } from './strings.ts';
 

@@ -10,7 +10,7 @@ import { recordRequesters, recordAccepted } from '../people/requesters.ts';
 import { openPerson } from '../profiles/open.tsx';
 import { enqueue } from '../store/outbox.ts';
 import { nameOf, person } from '../store/state.ts';
-import { formatShortTime, t } from '../i18n/all.ts';
+import { formatShortTime, t } from '../i18n/index.ts';
 import { askBan } from './moderation.tsx';
 import { strings } from './strings.ts';
 

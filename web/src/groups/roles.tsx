@@ -6,7 +6,7 @@ import { Icon } from '../ui/icons.tsx';
 import { Select, RowLabel } from '../ui/rows.tsx';
 import { closeSheet, confirm, openSheet, Sheet } from '../ui/sheet.tsx';
 import { enqueue } from '../store/outbox.ts';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { rightNames, roleSummary } from './moderation.tsx';
 import { allRights, difference, applicableRights, type Right } from './rights.ts';
 import { strings } from './strings.ts';

@@ -6,7 +6,7 @@ import { Select, Rows, Switch } from '../ui/rows.tsx';
 import { Lazy } from '../ui/lazy.tsx';
 import type { Dialog } from '../store/dialog.ts';
 import { enqueue } from '../store/outbox.ts';
-import { formatDuration, t } from '../i18n/all.ts';
+import { formatDuration, t } from '../i18n/index.ts';
 import { Dissolve } from './leave.tsx';
 import { contentRights, applicableRights } from './rights.ts';
 import { strings } from './strings.ts';

@@ -4,14 +4,13 @@
 import { signal } from '@preact/signals';
 import { serverNow } from '../store/time.ts';
 import type { Text } from './en.ts';
-import type { LazyStrings } from './lazy/en.ts';
 import { loadStrings, stringsOf } from './strings.ts';
 
 export const languages = { en: 'English', ru: 'Русский', zh: '中文' };
 export type Language = keyof typeof languages;
 
 /** t has the strings that several screens share. */
-export const t = stringsOf<Text & LazyStrings>('');
+export const t = stringsOf<Text>('');
 
 /** language is the current UI language. */
 export const language = signal<Language>('en');

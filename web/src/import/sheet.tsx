@@ -2,7 +2,7 @@
 
 import type { ComponentChildren } from 'preact';
 import { useEffect, useMemo, useState } from 'preact/hooks';
-import { formatDateTime, formatNumber, t } from '../i18n/all.ts';
+import { formatDateTime, formatNumber, t } from '../i18n/index.ts';
 import { strings as peopleStrings } from '../people/strings.ts';
 import { RowLabel, Switch } from '../ui/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';

@@ -10,7 +10,7 @@ import { openSheet, Sheet } from '../ui/sheet.tsx';
 import { encountersPurpose, nearbyEnabled, purpose as nearby } from '../nearby/state.ts';
 import { isMinor } from '../people/minor.ts';
 import { fetchAllPages } from '../store/resource.ts';
-import { formatDateTime } from '../i18n/all.ts';
+import { formatDateTime } from '../i18n/index.ts';
 import { consents } from './consent-state.ts';
 import { askCrossBorder, confirmTransfer, crossBorderPurpose } from './cross-border.ts';
 import { strings } from './strings.ts';

@@ -5,7 +5,7 @@ import { httpCall } from '../api/http.ts';
 import { randomId } from '../api/session.ts';
 import { call } from '../api/socket.ts';
 import type { ListProcessorsResponse, Processor } from '@kith/sdk/types';
-import { language, t } from '../i18n/all.ts';
+import { language, t } from '../i18n/index.ts';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
 import { consents } from './consent-state.ts';
 import { crossBorderPurpose as purpose } from './cross-border.ts';

@@ -12,7 +12,7 @@ import { closeSheet, confirm, openSheet, Sheet } from '../ui/sheet.tsx';
 import { dismissExportWarning, exportState } from '../profiles/export-state.ts';
 import { enqueue, lastError } from '../store/outbox.ts';
 import { serverNow, toDeviceDelay } from '../store/time.ts';
-import { formatBytes, formatDateTime, t } from '../i18n/all.ts';
+import { formatBytes, formatDateTime, t } from '../i18n/index.ts';
 import { DeleteAccount } from './delete-account.tsx';
 import { downloadOwnExport } from './download.ts';
 import { strings } from './strings.ts';

@@ -13,7 +13,7 @@ import { deletedRoute } from '../profiles/close-codes.ts';
 import { stopPush } from '../push/entry.ts';
 import { erase } from '../store/persist.ts';
 import { me, person } from '../store/state.ts';
-import { formatDuration, t } from '../i18n/all.ts';
+import { formatDuration, t } from '../i18n/index.ts';
 import { strings } from './strings.ts';
 
 /** leave erases the user's local data and reloads to show the deletion confirmation. */

@@ -2,7 +2,7 @@
 
 import { session } from '../api/session.ts';
 import { toApiError } from '../api/socket.ts';
-import { language } from '../i18n/all.ts';
+import { language } from '../i18n/index.ts';
 
 /** download saves a ZIP file from the server, and calls `arrived` with the number of bytes received so far. */
 export async function download(path: string, name: string, arrived: (size: number) => void) {

@@ -10,7 +10,7 @@ import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
 import { enqueue, lastError } from '../store/outbox.ts';
 import { nameOf, person } from '../store/state.ts';
 import { onEvent } from '../store/sync.ts';
-import { formatDateTime, t } from '../i18n/all.ts';
+import { formatDateTime, t } from '../i18n/index.ts';
 import { age } from '../people/minor.ts';
 import { WardPurposes } from './consents.tsx';
 import { strings } from './strings.ts';

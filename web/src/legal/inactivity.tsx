@@ -2,7 +2,7 @@
 
 import { Select, Rows } from '../ui/rows.tsx';
 import { userResource } from '../store/resource.ts';
-import { formatDuration, formatMonths } from '../i18n/all.ts';
+import { formatDuration, formatMonths } from '../i18n/index.ts';
 import { strings } from './strings.ts';
 
 /** The selectable periods, as [days, months]. */

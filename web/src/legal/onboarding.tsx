@@ -8,7 +8,7 @@ import type { KithError } from '../api/socket.ts';
 import { randomId } from '../api/session.ts';
 import type { GetTermsResponse } from '@kith/sdk/types';
 import { signOut } from '../profiles/storage.tsx';
-import { language, formatDateTime, t } from '../i18n/all.ts';
+import { language, formatDateTime, t } from '../i18n/index.ts';
 import { Lazy } from '../ui/lazy.tsx';
 import { DataExportOverHttp } from './data-export.tsx';
 import { AcceptTerms } from './terms.tsx';

@@ -5,7 +5,7 @@ import { useEffect } from 'preact/hooks';
 import { call, connected } from '../api/socket.ts';
 import { inPortal, session } from '../api/session.ts';
 import type { GetTermsResponse } from '@kith/sdk/types';
-import { formatShortTime, language } from '../i18n/all.ts';
+import { formatShortTime, language } from '../i18n/index.ts';
 import { AccountSettings } from './account.tsx';
 import { Consents } from './consents.tsx';
 import { Markdown } from './markdown.tsx';

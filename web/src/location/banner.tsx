@@ -10,7 +10,7 @@ import { openSheet } from '../ui/sheet.tsx';
 import { toChat } from '../route.ts';
 import { dialog, me, nameOf, person } from '../store/state.ts';
 import { onEvent } from '../store/sync.ts';
-import { formatTime, t } from '../i18n/all.ts';
+import { formatTime, t } from '../i18n/index.ts';
 import './location.css';
 import { ownShares } from './state.ts';
 import { stop, stopping, locationError } from './sender.ts';

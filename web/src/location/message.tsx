@@ -12,7 +12,7 @@ import { truncate } from '../messages/preview.ts';
 import { Select, Rows } from '../ui/rows.tsx';
 import { openSheet, Sheet } from '../ui/sheet.tsx';
 import { me, nameOf, person } from '../store/state.ts';
-import { formatTime, t } from '../i18n/all.ts';
+import { formatTime, t } from '../i18n/index.ts';
 import './location.css';
 import { LiveMap } from './map.tsx';
 import { ownShares } from './state.ts';

@@ -12,7 +12,7 @@ import type { Dialog } from '../store/dialog.ts';
 import { lastSeq } from '@kith/sdk/log';
 import { enqueue } from '../store/outbox.ts';
 import { log } from '../store/state.ts';
-import { formatDuration, t } from '../i18n/all.ts';
+import { formatDuration, t } from '../i18n/index.ts';
 import './location.css';
 import { ownShares, purpose } from './state.ts';
 import { locate, type Failure } from './sender.ts';

@@ -11,7 +11,7 @@ import { openSheet, Sheet } from '../ui/sheet.tsx';
 import { openPerson } from '../profiles/open.tsx';
 import { enqueue, lastError } from '../store/outbox.ts';
 import { nameOf, person } from '../store/state.ts';
-import { formatNumber, t } from '../i18n/all.ts';
+import { formatNumber, t } from '../i18n/index.ts';
 import { useQuery, usePagedQuery } from '../tribes/queries.ts';
 import { errorMessage } from '../tribes/common.tsx';
 import type { MeetupState } from './card.tsx';

@@ -12,7 +12,7 @@ import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
 import type { NamedPoint } from '../towns/find.ts';
 import { enqueue, lastError } from '../store/outbox.ts';
 import { serverNow } from '../store/time.ts';
-import { formatNumber, t } from '../i18n/all.ts';
+import { formatNumber, t } from '../i18n/index.ts';
 import { errorMessage } from '../tribes/common.tsx';
 import { readersOf } from '../tribes/post.tsx';
 import { strings as ofPosts } from '../tribes/strings.ts';

@@ -7,7 +7,7 @@ import type { MeetupItem } from '@kith/sdk/types';
 import { Icon } from '../ui/icons.tsx';
 import { toTribe } from '../route.ts';
 import { serverNow } from '../store/time.ts';
-import { cachedFormatter, t } from '../i18n/all.ts';
+import { cachedFormatter, t } from '../i18n/index.ts';
 import { unhidden } from '../tribes/activity.ts';
 import { useQuery, usePagedQuery } from '../tribes/queries.ts';
 import { EmptyState, type Rights } from '../tribes/common.tsx';

@@ -6,7 +6,7 @@ import type { PostNotice } from '@kith/sdk/types';
 import { Icon } from '../ui/icons.tsx';
 import { toTribe } from '../route.ts';
 import { dialog } from '../store/state.ts';
-import { formatShortTime } from '../i18n/all.ts';
+import { formatShortTime } from '../i18n/index.ts';
 import { activity } from '../tribes/activity.ts';
 import { useQuery } from '../tribes/queries.ts';
 import { toDate, affectsMeetup } from './upcoming.ts';

@@ -3,7 +3,7 @@
 import { signal } from '@preact/signals';
 import type { MeetupItem } from '@kith/sdk/types';
 import { toDeviceDelay, serverNow } from '../store/time.ts';
-import { cachedFormatter } from '../i18n/all.ts';
+import { cachedFormatter } from '../i18n/index.ts';
 import { toDate } from './upcoming.ts';
 import { formatStart, day, minute, formatRange } from './times.ts';
 import { strings } from './strings.ts';

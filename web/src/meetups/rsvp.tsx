@@ -7,7 +7,7 @@ import { Icon } from '../ui/icons.tsx';
 import { confirm } from '../ui/sheet.tsx';
 import { pending, enqueue, lastError } from '../store/outbox.ts';
 import { scheduleSync } from '../store/sync.ts';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { errorMessage } from '../tribes/common.tsx';
 import type { MeetupState } from './card.tsx';
 import { joinWithDots, isFull, isActive, statusLabel } from './row.tsx';

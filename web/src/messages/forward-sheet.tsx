@@ -11,7 +11,7 @@ import { ChatAvatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { closeSheet, Sheet } from '../ui/sheet.tsx';
 import { navigate, toChat } from '../route.ts';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { hasAll, wordsOf } from '../i18n/search.ts';
 import { may } from './actions.tsx';
 import { savedDialog, withSavedChat } from './saved.ts';

@@ -7,7 +7,7 @@ import { enqueue } from '../store/outbox.ts';
 import { Select, Switch } from '../ui/rows.tsx';
 import { closeSheet, Sheet } from '../ui/sheet.tsx';
 import { Icon } from '../ui/icons.tsx';
-import { t, formatRelative } from '../i18n/all.ts';
+import { t, formatRelative } from '../i18n/index.ts';
 
 /** The server's length limits. */
 const longest = { question: 300, option: 100, explanation: 200 };

@@ -8,7 +8,7 @@ import type { Message } from '@kith/sdk/log';
 import { nameOf, person } from '../store/state.ts';
 import { PersonAvatar } from '../ui/avatar.tsx';
 import { Sheet } from '../ui/sheet.tsx';
-import { formatList, t } from '../i18n/all.ts';
+import { formatList, t } from '../i18n/index.ts';
 import { optionsIn } from './polls.ts';
 import type { ParticipantKind } from './open-participants.ts';
 

@@ -8,7 +8,7 @@ import { PersonAvatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { closeSheet, Sheet } from '../ui/sheet.tsx';
 import { toChat } from '../route.ts';
-import { formatShortTime, t } from '../i18n/all.ts';
+import { formatShortTime, t } from '../i18n/index.ts';
 import { may } from './actions.tsx';
 import { PreviewText } from './bidi.tsx';
 import { pins, setPinned } from './pins.tsx';

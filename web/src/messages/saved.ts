@@ -1,7 +1,7 @@
 // Saved messages: the user's private chat, which the server creates on first use.
 
 import { call, type KithError } from '../api/socket.ts';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { isSaved, type Dialog } from '../store/dialog.ts';
 import { enqueue, lastError } from '../store/outbox.ts';
 import { dialogs } from '../store/state.ts';

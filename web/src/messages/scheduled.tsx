@@ -11,7 +11,7 @@ import { Icon, type IconName } from '../ui/icons.tsx';
 import { openMenu, type MenuPosition } from '../ui/menu.tsx';
 import { Switch } from '../ui/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
-import { formatFutureTime, t } from '../i18n/all.ts';
+import { formatFutureTime, t } from '../i18n/index.ts';
 import { PreviewText } from './bidi.tsx';
 import { fetchScheduled, scheduledIn, type SendChoices, type Submit } from './schedule.ts';
 import { asText, applyInput } from './entities.ts';

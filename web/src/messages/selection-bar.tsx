@@ -11,7 +11,7 @@ import { isSecret } from '../encryption/state.ts';
 import { Icon } from '../ui/icons.tsx';
 import { openMenu } from '../ui/menu.tsx';
 import { confirm } from '../ui/sheet.tsx';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { remove } from './actions.tsx';
 import { clearSelection } from './selection.ts';
 import { forwardable, openForward } from './forward.ts';

@@ -1,6 +1,6 @@
 // The menu of a Send button outside a chat's composer, which has a longer one in scheduled.tsx.
 
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { openMenu } from '../ui/menu.tsx';
 import type { RichText } from './entities.ts';
 import { asTyped } from './markdown.ts';

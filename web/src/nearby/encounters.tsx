@@ -15,7 +15,7 @@ import { enqueue, lastError } from '../store/outbox.ts';
 import { nameOf, person } from '../store/state.ts';
 import { onEvent, fetchProfiles } from '../store/sync.ts';
 import { toDeviceDelay, serverNow } from '../store/time.ts';
-import { language, t } from '../i18n/all.ts';
+import { language, t } from '../i18n/index.ts';
 import { encountersPurpose } from './state.ts';
 import { partOfDay } from './part-of-day.ts';
 import { strings } from './strings.ts';

@@ -3,7 +3,7 @@
 import { useSignal } from '@preact/signals';
 import { call, type KithError } from '../api/socket.ts';
 import type { NearbyFilters } from '@kith/sdk/types';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { genderOf } from '../profiles/gender.ts';
 import { userResource } from '../store/resource.ts';
 import { Icon } from '../ui/icons.tsx';

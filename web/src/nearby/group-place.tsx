@@ -12,7 +12,7 @@ import { enqueue } from '../store/outbox.ts';
 import { dialog } from '../store/state.ts';
 import { onEvent } from '../store/sync.ts';
 import { serverNow } from '../store/time.ts';
-import { formatFutureTime, formatDuration, t } from '../i18n/all.ts';
+import { formatFutureTime, formatDuration, t } from '../i18n/index.ts';
 import { position } from './locate.ts';
 import { nearbyEnabled } from './state.ts';
 import { parsePoint, formatPoint } from './spots.ts';

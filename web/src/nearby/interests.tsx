@@ -7,7 +7,7 @@ import { Icon } from '../ui/icons.tsx';
 import { Switch } from '../ui/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
 import { userResource } from '../store/resource.ts';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { parseTags } from './tags.ts';
 import { strings } from './strings.ts';
 

@@ -2,7 +2,7 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { formatDistance } from '../map/distance.ts';
 import { MapView, positionOf, type Viewport } from '../map/view.tsx';
 import { Icon } from '../ui/icons.tsx';

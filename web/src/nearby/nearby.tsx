@@ -9,7 +9,7 @@ import { Icon, type IconName } from '../ui/icons.tsx';
 import { openMenu } from '../ui/menu.tsx';
 import { route, toNearby, toSettings } from '../route.ts';
 import { toDeviceDelay, serverNow } from '../store/time.ts';
-import { formatFutureTime, language, formatDuration, t } from '../i18n/all.ts';
+import { formatFutureTime, language, formatDuration, t } from '../i18n/index.ts';
 import { tiles } from '../map/tiles.ts';
 import { Filters } from './filters.tsx';
 import { Interests } from './interests.tsx';

@@ -11,7 +11,7 @@ import { Icon } from '../ui/icons.tsx';
 import { Skeleton } from '../ui/skeleton.tsx';
 import { toChat, toTribe } from '../route.ts';
 import { lastError } from '../store/outbox.ts';
-import { formatFutureTime, t } from '../i18n/all.ts';
+import { formatFutureTime, t } from '../i18n/index.ts';
 import { setLocationError, position, locationError } from './locate.ts';
 import {
   fetchPlaces,

@@ -5,7 +5,7 @@ import { signal } from '@preact/signals';
 import { call, connected, type KithError } from '../api/socket.ts';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
 import { serverNow } from '../store/time.ts';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { setLocationError, locate, sendCell, locationError } from './locate.ts';
 import { hiding, nearby, purpose } from './state.ts';
 import { strings } from './strings.ts';

@@ -14,7 +14,7 @@ import { isAssistant, isBot } from '../store/dialog.ts';
 import { enqueue } from '../store/outbox.ts';
 import { updateDialog, updatePeople, nameOf, person } from '../store/state.ts';
 import { scheduleSync } from '../store/sync.ts';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { ReportRow } from '../cases/report-row.tsx';
 import { sharedChatWith } from '../profiles/presence.ts';
 import { FollowButton } from './follow-button.tsx';

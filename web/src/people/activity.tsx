@@ -2,7 +2,7 @@
 
 import { useEffect, useRef } from 'preact/hooks';
 import type { PersonNotice } from '@kith/sdk/types';
-import { formatShortTime, t } from '../i18n/all.ts';
+import { formatShortTime, t } from '../i18n/index.ts';
 import { toPerson } from '../route.ts';
 import { nameOf, person } from '../store/state.ts';
 import { PersonAvatar } from '../ui/avatar.tsx';

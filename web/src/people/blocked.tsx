@@ -9,8 +9,7 @@ import { openSheet, Sheet } from '../ui/sheet.tsx';
 import { fetchAllPages, userResource, type Action } from '../store/resource.ts';
 import { nameOf, person } from '../store/state.ts';
 import { serverNow } from '../store/time.ts';
-import { formatShortTime } from '../i18n/all.ts';
-import { t } from '../i18n/all.ts';
+import { formatShortTime, t } from '../i18n/index.ts';
 import { strings } from './strings.ts';
 
 /** applyAction optimistically applies a pending action to the block list, which is sorted newest first. */

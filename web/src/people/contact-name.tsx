@@ -1,7 +1,7 @@
 import { useSignal } from '@preact/signals';
 import { closeSheet, Sheet } from '../ui/sheet.tsx';
 import { ownName, person } from '../store/state.ts';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { setContactName } from './contacts.ts';
 import { strings } from './strings.ts';
 

@@ -12,7 +12,7 @@ import { openSheet, Sheet } from '../ui/sheet.tsx';
 import { openPerson } from '../profiles/open.tsx';
 import { enqueue } from '../store/outbox.ts';
 import { me, nameOf, person, type Person } from '../store/state.ts';
-import { formatNumber, t } from '../i18n/all.ts';
+import { formatNumber, t } from '../i18n/index.ts';
 import { recordAccepted } from './requesters.ts';
 import { openOwnPage, followRequests } from './follows.ts';
 import { strings } from './strings.ts';

@@ -10,7 +10,7 @@ import { lastError } from '../store/outbox.ts';
 import { Icon } from '../ui/icons.tsx';
 import { Radio } from '../ui/rows.tsx';
 import { closeSheet, Sheet } from '../ui/sheet.tsx';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { friendPolicy, friendPolicyOf, friendPolicies, type FriendPolicy } from './friends.ts';
 import { QuestionImage } from './question-image.tsx';
 import { strings } from './strings.ts';

@@ -5,7 +5,7 @@ import type { FriendRulesResponse } from '@kith/sdk/types';
 import { closeSheet, Sheet } from '../ui/sheet.tsx';
 import { lastError } from '../store/outbox.ts';
 import { nameOf, person } from '../store/state.ts';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { friendPolicyOf } from './friends.ts';
 import { pendingFriends } from './pending-friends.ts';
 import { QuestionImage } from './question-image.tsx';

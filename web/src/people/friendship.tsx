@@ -6,7 +6,7 @@ import { Icon } from '../ui/icons.tsx';
 import { confirm, openSheet } from '../ui/sheet.tsx';
 import { hasInteracted } from '../ui/clickjacking.ts';
 import { nameOf, person } from '../store/state.ts';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { accept, decline, remove, friendPolicy, withdraw } from './friends.ts';
 import { pendingFriends } from './pending-friends.ts';
 import { Tags } from './tags.tsx';

@@ -6,7 +6,7 @@ import { closeSheet, Sheet } from '../ui/sheet.tsx';
 import { toChat } from '../route.ts';
 import { dialogsIn } from '../store/dialog.ts';
 import { dialogs } from '../store/state.ts';
-import { formatNumber, t } from '../i18n/all.ts';
+import { formatNumber, t } from '../i18n/index.ts';
 import { strings } from './strings.ts';
 
 export function HiddenChats() {

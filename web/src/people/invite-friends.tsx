@@ -4,7 +4,7 @@ import { useSignal } from '@preact/signals';
 import { useEffect, useMemo } from 'preact/hooks';
 import { call, connected, type KithError } from '../api/socket.ts';
 import type { InvitableContact } from '@kith/sdk/types';
-import { language, t } from '../i18n/all.ts';
+import { language, t } from '../i18n/index.ts';
 import { hasAll, wordsOf } from '../i18n/search.ts';
 import { ActionRow } from '../start/action-row.tsx';
 import { ShareLink, ShareLinkRow } from '../start/share-link.tsx';

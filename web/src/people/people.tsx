@@ -19,7 +19,7 @@ import { usePresence, presenceLabel } from '../profiles/presence.ts';
 import { navigate, route, toPerson, toSettings } from '../route.ts';
 import { me, nameOf, person, type Person } from '../store/state.ts';
 import { isBot } from '../store/dialog.ts';
-import { language, formatNumber, t } from '../i18n/all.ts';
+import { language, formatNumber, t } from '../i18n/index.ts';
 import { hasAll, wordsOf } from '../i18n/search.ts';
 import { Activity } from './activity.tsx';
 import { unreadPersonNotices } from './notices.ts';

@@ -11,7 +11,7 @@ import { enqueue } from '../store/outbox.ts';
 import { updateDialog, log, nameOf, person } from '../store/state.ts';
 import { dropConversation, scheduleSync } from '../store/sync.ts';
 import { confirmBlock, unblock } from './actions.tsx';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { strings } from './strings.ts';
 
 export function RequestBar({ dialog: d }: { dialog: Dialog }) {

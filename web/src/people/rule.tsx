@@ -7,7 +7,7 @@ import { Icon } from '../ui/icons.tsx';
 import { Radio } from '../ui/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
 import { nameOf, person } from '../store/state.ts';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { isUnder16 } from './minor.ts';
 import { audiences, setAudience, ruleFor, rules, type RuleAction } from './rules.ts';
 import { strings } from './strings.ts';

@@ -4,7 +4,7 @@ import { useSignal } from '@preact/signals';
 import { Icon } from '../ui/icons.tsx';
 import { RowLabel, Switch } from '../ui/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { allTags, friendOf, tag } from './friends.ts';
 import { strings } from './strings.ts';
 

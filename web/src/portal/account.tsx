@@ -4,7 +4,7 @@ import { httpCall } from '../api/http.ts';
 import { connected } from '../api/socket.ts';
 import type { Developer } from '@kith/sdk/types';
 import { ownCredentials } from '../accounts/state.ts';
-import { language, languages, setLanguage, t, type Language } from '../i18n/all.ts';
+import { language, languages, setLanguage, t, type Language } from '../i18n/index.ts';
 import { setTheme, theme, type Theme } from '../profiles/appearance.ts';
 import { Icon, Logo } from '../ui/icons.tsx';
 import { Lazy } from '../ui/lazy.tsx';

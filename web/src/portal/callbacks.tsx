@@ -2,7 +2,7 @@
 
 import { useSignal } from '@preact/signals';
 import type { AppCallback, AppCallbacksResponse } from '@kith/sdk/types';
-import { cachedFormatter, t } from '../i18n/all.ts';
+import { cachedFormatter, t } from '../i18n/index.ts';
 import { Icon } from '../ui/icons.tsx';
 import { RowLabel, Rows } from '../ui/rows.tsx';
 import { confirm } from '../ui/sheet.tsx';

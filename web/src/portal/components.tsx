@@ -2,7 +2,7 @@
 
 import { useSignal } from '@preact/signals';
 import type { ComponentChildren, JSX } from 'preact';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { lastError } from '../store/outbox.ts';
 import { Icon, type IconName } from '../ui/icons.tsx';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';

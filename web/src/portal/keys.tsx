@@ -1,7 +1,7 @@
 // An app's identifiers and client secrets.
 
 import type { AppItem } from '@kith/sdk/types';
-import { formatDateTime, formatRelative } from '../i18n/all.ts';
+import { formatDateTime, formatRelative } from '../i18n/index.ts';
 import { RowLabel, Rows } from '../ui/rows.tsx';
 import { CopyRow, Form, Labeled, PageHeader, showSecret, showSheet, Snippet, Warning } from './components.tsx';
 import { curl, secretPlaceholder } from './quick-start.tsx';

@@ -7,7 +7,7 @@ import { closeCode, connected } from '../api/socket.ts';
 import type { AppItem, AppPlan, ListAppsResponse } from '@kith/sdk/types';
 import { Toast } from '../banner.tsx';
 import { unreadCases } from '../cases/state.ts';
-import { language, t } from '../i18n/all.ts';
+import { language, t } from '../i18n/index.ts';
 import { navigate } from '../route.ts';
 import { me } from '../store/state.ts';
 import { startSession } from '../start-session.ts';

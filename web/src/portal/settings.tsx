@@ -3,7 +3,7 @@
 import { useSignal } from '@preact/signals';
 import { httpCall } from '../api/http.ts';
 import type { AppSetting } from '@kith/sdk/types';
-import { formatBytes, t } from '../i18n/all.ts';
+import { formatBytes, t } from '../i18n/index.ts';
 import { download } from '../legal/download.ts';
 import { navigate } from '../route.ts';
 import { Icon } from '../ui/icons.tsx';

@@ -5,7 +5,7 @@ import { useEffect, useRef } from 'preact/hooks';
 import { httpCall } from '../api/http.ts';
 import type { Method, Reply, Request } from '../api/socket.ts';
 import type { AppItem, AppPlan, AppUsageResponse } from '@kith/sdk/types';
-import { cachedFormatter } from '../i18n/all.ts';
+import { cachedFormatter } from '../i18n/index.ts';
 import { route } from '../route.ts';
 import { strings } from './strings.ts';
 

@@ -3,7 +3,7 @@
 import { useSignal } from '@preact/signals';
 import type { TenantQuota, TenantUsageDay } from '@kith/sdk/types';
 import { roundStep } from '../console/metrics.ts';
-import { cachedFormatter, formatBytes, formatNumber } from '../i18n/all.ts';
+import { cachedFormatter, formatBytes, formatNumber } from '../i18n/index.ts';
 import { PageHeader, Warning } from './components.tsx';
 import { toApp, type AppPageProps } from './state.ts';
 import { strings } from './strings.ts';

@@ -6,7 +6,7 @@ import { Icon } from '../ui/icons.tsx';
 import { RowLabel, Rows } from '../ui/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
 import { userResource, type Action } from '../store/resource.ts';
-import { formatDate, formatDateTime, t } from '../i18n/all.ts';
+import { formatDate, formatDateTime, t } from '../i18n/index.ts';
 
 function after(there: ListAccessoriesResponse, { method, request }: Action): ListAccessoriesResponse {
   if (method === 'Accessories.Unpair')

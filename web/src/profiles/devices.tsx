@@ -9,7 +9,7 @@ import { Rows } from '../ui/rows.tsx';
 import { confirm } from '../ui/sheet.tsx';
 import { enqueue } from '../store/outbox.ts';
 import { onEvent } from '../store/sync.ts';
-import { formatTime, formatDateTime, t } from '../i18n/all.ts';
+import { formatTime, formatDateTime, t } from '../i18n/index.ts';
 import { Accessories } from './accessories.tsx';
 import { networkLabel } from './network.ts';
 import { signOut } from './storage.tsx';

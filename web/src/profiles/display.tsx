@@ -1,7 +1,7 @@
 // The theme and language settings pages.
 
 import { Radio, Rows } from '../ui/rows.tsx';
-import { language, languages, setLanguage, t, type Language as Tongue } from '../i18n/all.ts';
+import { language, languages, setLanguage, t, type Language as Tongue } from '../i18n/index.ts';
 import { setTheme, theme, type Theme } from './appearance.ts';
 
 export const Appearance = () => (

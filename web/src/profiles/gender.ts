@@ -1,6 +1,6 @@
 // The profile's gender field, which holds either a translatable preset or free text.
 
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 
 const known = () => Object.entries(t.genders);
 

@@ -1,4 +1,4 @@
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 
 /** networkLabel describes the network that a device reported, such as "Mobile data · Vodafone". */
 export function networkLabel({ network_type = '', carrier }: { network_type?: string; carrier?: string }) {

@@ -13,7 +13,7 @@ import { strings } from '../people/strings.ts';
 import { navigate, route, toSettings } from '../route.ts';
 import { me, nameOf, ownName, person, type Person as Known } from '../store/state.ts';
 import { isBot } from '../store/dialog.ts';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { genderOf } from './gender.ts';
 import { usePresence, presenceLabel } from './presence.ts';
 

@@ -11,7 +11,7 @@ import { asksGender } from '../people/rules.ts';
 import { outbox, enqueue, lastError } from '../store/outbox.ts';
 import { updatePeople, me, person } from '../store/state.ts';
 import { fetchProfiles } from '../store/sync.ts';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { normalizeGender, genderOf, genderSuggestions } from './gender.ts';
 import { AvatarPicker } from './avatar-picker.tsx';
 import { updateProfile } from './update.ts';

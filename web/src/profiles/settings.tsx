@@ -13,7 +13,7 @@ import { Lazy } from '../ui/lazy.tsx';
 import { moveFocus } from '../ui/keyboard.ts';
 import { route, toSettings, toStaff } from '../route.ts';
 import { me, nameOf, person } from '../store/state.ts';
-import { formatBytes, language, languages, formatNumber, t } from '../i18n/all.ts';
+import { formatBytes, language, languages, formatNumber, t } from '../i18n/index.ts';
 import { theme } from './appearance.ts';
 import { fetchDevices, devices, Devices } from './devices.tsx';
 import { Appearance, Language } from './display.tsx';

@@ -3,7 +3,7 @@
 import type { Format } from '../messages/format-commands.ts';
 import { formatKeys, isMac } from '../messages/text-tools.tsx';
 import { Sheet } from '../ui/sheet.tsx';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import './shortcuts.css';
 
 const keys: Record<keyof typeof t.shortcuts, string[][]> = {

@@ -14,7 +14,7 @@ import { stopPush } from '../push/entry.ts';
 import { erase, retireWriter } from '../store/persist.ts';
 import { me } from '../store/state.ts';
 import { startSession } from '../start-session.ts';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { deletedRoute, codeRestricted, signInReason } from './close-codes.ts';
 
 const required = () => import('../legal/onboarding.tsx');

@@ -14,7 +14,7 @@ import { callsLoaded } from '../calls/entry.ts';
 import { stopPush } from '../push/entry.ts';
 import { erase, eraseCache, savedPlaces } from '../store/persist.ts';
 import { outbox } from '../store/outbox.ts';
-import { formatBytes, t } from '../i18n/all.ts';
+import { formatBytes, t } from '../i18n/index.ts';
 
 /** storageUsage is the browser's estimate in bytes, or 0 if unavailable. */
 export const storageUsage = signal(0);

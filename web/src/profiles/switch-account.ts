@@ -3,7 +3,7 @@
 import { adoptSession, type Session } from '../api/session.ts';
 import { confirm } from '../ui/sheet.tsx';
 import { lastError } from '../store/outbox.ts';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 
 export const askToSwitch = (next: Session) =>
   confirm(t.switchAsk, t.switchSays(next.user), t.switchAccount, () => {

@@ -9,7 +9,7 @@ import { closeSheet, confirm } from '../ui/sheet.tsx';
 import { enqueue, lastError } from '../store/outbox.ts';
 import { updatePeople, me, person } from '../store/state.ts';
 import { fetchProfiles } from '../store/sync.ts';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { debounceLatest, checkUsername, type Availability } from './availability.ts';
 
 /** Debounce delay for availability checks, in ms. */

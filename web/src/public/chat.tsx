@@ -17,7 +17,7 @@ import { ChatAvatar } from '../ui/avatar.tsx';
 import { ReportRow } from '../cases/report-row.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { openSheet, Sheet } from '../ui/sheet.tsx';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { PublicLink } from './settings.tsx';
 import { strings } from './strings.ts';
 

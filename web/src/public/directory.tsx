@@ -10,7 +10,7 @@ import { Icon } from '../ui/icons.tsx';
 import { Lazy } from '../ui/lazy.tsx';
 import { focusList, rovingTabIndex } from '../ui/keyboard.ts';
 import { isBot } from '../store/dialog.ts';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { PublicChatRow, usePublicChats } from './search.tsx';
 import { strings } from './strings.ts';
 

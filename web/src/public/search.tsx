@@ -7,7 +7,7 @@ import type { DiscoveryItem } from '@kith/sdk/types';
 import { toChat } from '../route.ts';
 import { GroupAvatar } from '../ui/avatar.tsx';
 import { closeSheet } from '../ui/sheet.tsx';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 
 /** The debounce delay, in ms. The server allows only 30 searches per minute. */
 const pause = 450;

@@ -6,7 +6,7 @@ import { toUsername } from '../route.ts';
 import { Icon } from '../ui/icons.tsx';
 import { RowLabel } from '../ui/rows.tsx';
 import { openSheet } from '../ui/sheet.tsx';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { strings } from './strings.ts';
 
 const linkTo = (username: string) => `${location.origin}${location.pathname}${toUsername(username)}`;

@@ -5,7 +5,7 @@ import { call, connected, type KithError } from '../api/socket.ts';
 import type { GetGroupResponse } from '@kith/sdk/types';
 import { enqueue } from '../store/outbox.ts';
 import { closeSheet, confirm, Sheet } from '../ui/sheet.tsx';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { strings } from './strings.ts';
 
 export function UsernameSheet({ group: { conversation_id = 0, username: current } }: { group: GetGroupResponse }) {

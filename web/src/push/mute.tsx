@@ -4,7 +4,7 @@ import { mute, muteChoices, mutedUntilLabel, muteFor } from '../dialogs/menu.ts'
 import { Lazy } from '../ui/lazy.tsx';
 import { Select, Switch } from '../ui/rows.tsx';
 import { isMuted, type Dialog } from '../store/dialog.ts';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 
 export const MuteSettings = ({ dialog: d, hint }: { dialog: Dialog; hint?: string }) => (
   <>

@@ -5,7 +5,7 @@ import { ServiceSwitches } from '../service/switches.tsx';
 import type { ConversationType, PersonNoticeKind, PushSettings, PushSettingsPreview } from '@kith/sdk/types';
 import { Icon, Logo } from '../ui/icons.tsx';
 import { Select, Radio, Rows, Switch } from '../ui/rows.tsx';
-import { formatTime, t } from '../i18n/all.ts';
+import { formatTime, t } from '../i18n/index.ts';
 import { changePushSettings, notificationsSupported, permission, push, timeZone } from './device.ts';
 import { notificationsOn, pushFailure, pushOffered, subscribing, turnOff, turnOn } from './enable.ts';
 import { pushEnabled } from './entry.ts';

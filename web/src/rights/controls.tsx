@@ -3,7 +3,7 @@
 import { useSignal } from '@preact/signals';
 import { errorText } from '../cases/api.ts';
 import { FormError } from '../cases/forms.tsx';
-import { formatBytes } from '../i18n/all.ts';
+import { formatBytes } from '../i18n/index.ts';
 import { Icon } from '../ui/icons.tsx';
 import { strings } from './strings.ts';
 import './rights.css';

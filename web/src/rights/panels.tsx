@@ -4,7 +4,7 @@ import { useEffect } from 'preact/hooks';
 import type { DataCopy } from '@kith/sdk/types';
 import { joinLabels, label } from '../cases/labels.ts';
 import type { CasePanelProps } from '../cases/types.ts';
-import { formatBytes, formatDateTime } from '../i18n/all.ts';
+import { formatBytes, formatDateTime } from '../i18n/index.ts';
 import { download } from '../legal/download.ts';
 import { Icon } from '../ui/icons.tsx';
 import { DownloadButton } from './controls.tsx';

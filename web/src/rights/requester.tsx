@@ -7,7 +7,7 @@ import { AttachmentField, useAttachments, type Attachment } from '../cases/attac
 import { HelpRow, TextArea, useCommand } from '../cases/forms.tsx';
 import { openOwnCase } from '../cases/open.ts';
 import type { CasePanelProps } from '../cases/types.ts';
-import { formatDateTime, t } from '../i18n/all.ts';
+import { formatDateTime, t } from '../i18n/index.ts';
 import { downloadOwnExport } from '../legal/download.ts';
 import { useQuery } from '../tribes/queries.ts';
 import { Radio, Rows } from '../ui/rows.tsx';

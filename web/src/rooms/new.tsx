@@ -9,7 +9,7 @@ import { Avatar } from '../ui/avatar.tsx';
 import { closeSheet, Sheet } from '../ui/sheet.tsx';
 import { navigate, toChat } from '../route.ts';
 import { enqueue } from '../store/outbox.ts';
-import { formatNumber, t } from '../i18n/all.ts';
+import { formatNumber, t } from '../i18n/index.ts';
 import './rooms.css';
 import { strings } from './strings.ts';
 

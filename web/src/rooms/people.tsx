@@ -16,7 +16,7 @@ import { openPerson } from '../profiles/open.tsx';
 import { navigate } from '../route.ts';
 import { enqueue } from '../store/outbox.ts';
 import { me, nameOf, person } from '../store/state.ts';
-import { formatDuration, formatNumber, t } from '../i18n/all.ts';
+import { formatDuration, formatNumber, t } from '../i18n/index.ts';
 import { isRoomAdmin, type RoomSession } from './session.ts';
 import { strings } from './strings.ts';
 

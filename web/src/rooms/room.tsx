@@ -15,7 +15,7 @@ import { hasInteracted } from '../ui/clickjacking.ts';
 import { enqueue, lastError } from '../store/outbox.ts';
 import { me, nameOf, person } from '../store/state.ts';
 import { toDeviceDelay, serverNow } from '../store/time.ts';
-import { formatTime, formatDateTime, formatNumber, sameDay, t } from '../i18n/all.ts';
+import { formatTime, formatDateTime, formatNumber, sameDay, t } from '../i18n/index.ts';
 import { enterRoom, isRoomAdmin, newRoomSession, type Line, type RoomSession } from './session.ts';
 import { messageMenu, Settings, ParticipantsSheet } from './people.tsx';
 import './rooms.css';

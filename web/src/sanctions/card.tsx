@@ -7,7 +7,7 @@ import { AttachmentField, useAttachments } from '../cases/attachments.tsx';
 import { TextArea, useCommand } from '../cases/forms.tsx';
 import { joinLabels, label } from '../cases/labels.ts';
 import { strings as common } from '../cases/strings.ts';
-import { formatDateTime, t } from '../i18n/all.ts';
+import { formatDateTime, t } from '../i18n/index.ts';
 import { dialog } from '../store/state.ts';
 import { closeSheet, Sheet } from '../ui/sheet.tsx';
 import { strings } from './strings.ts';

@@ -4,7 +4,7 @@ import type { Case, CaseDecision, CaseReason, SanctionKind } from '@kith/sdk/typ
 import { joinLabels, label } from '../cases/labels.ts';
 import { strings as common } from '../cases/strings.ts';
 import type { OutcomeDetailsProps, OutcomeFieldsProps } from '../cases/types.ts';
-import { language } from '../i18n/all.ts';
+import { language } from '../i18n/index.ts';
 import { Select, Switch } from '../ui/rows.tsx';
 import { strings } from './strings.ts';
 

@@ -3,7 +3,7 @@
 import { useSignal } from '@preact/signals';
 import { call } from '../api/socket.ts';
 import type { CasePanelProps } from '../cases/types.ts';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { usePagedQuery } from '../tribes/queries.ts';
 import { openSheet } from '../ui/sheet.tsx';
 import { ReasonSheet, SanctionCard } from './card.tsx';

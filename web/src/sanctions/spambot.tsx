@@ -1,6 +1,6 @@
 // The reserved username @spambot opens the account status.
 
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { toSettings } from '../route.ts';
 import { GroupAvatar } from '../ui/avatar.tsx';
 import { closeSheet } from '../ui/sheet.tsx';

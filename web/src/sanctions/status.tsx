@@ -8,7 +8,7 @@ import { FormError } from '../cases/forms.tsx';
 import { Help } from '../cases/help.tsx';
 import { label } from '../cases/labels.ts';
 import { openOwnCase } from '../cases/open.ts';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { usePagedQuery } from '../tribes/queries.ts';
 import { Icon } from '../ui/icons.tsx';
 import { RowLabel, Rows } from '../ui/rows.tsx';

@@ -6,7 +6,7 @@ import { acquaintances, loadAcquaintances } from '../groups/acquaintances.ts';
 import { Icon } from '../ui/icons.tsx';
 import { archived, chats, dialog, me, nameOf, person, tribes } from '../store/state.ts';
 import { serverNow } from '../store/time.ts';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { FrequentContacts } from './frequent.tsx';
 import { showsResults, filters, type Filters } from './state.ts';
 import { periods } from './periods.ts';

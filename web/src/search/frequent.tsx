@@ -11,7 +11,7 @@ import { Rows, Switch } from '../ui/rows.tsx';
 import { toChat } from '../route.ts';
 import { enqueue } from '../store/outbox.ts';
 import { nameOf, person } from '../store/state.ts';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { strings } from './strings.ts';
 
 /** Number of contacts that fit in one row. */

@@ -19,7 +19,7 @@ import { strings as ofPublic } from '../public/strings.ts';
 import { route, toChat, toComment, toPerson, toTribe } from '../route.ts';
 import { hasPosts, type Dialog } from '../store/dialog.ts';
 import { dialog, me, nameOf, person } from '../store/state.ts';
-import { formatShortDate, formatDateTime, t } from '../i18n/all.ts';
+import { formatShortDate, formatDateTime, t } from '../i18n/index.ts';
 import { TribeResultAvatar } from './avatar.tsx';
 import { keyOf, splitHighlights } from './hits.ts';
 import { useLocalHits } from './local.ts';

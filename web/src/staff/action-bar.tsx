@@ -4,7 +4,7 @@ import { useSignal } from '@preact/signals';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import type { Case, CaseDecision } from '@kith/sdk/types';
 import { TextArea, useCommand } from '../cases/forms.tsx';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import type { Action, ActionResult } from './actions.ts';
 import { submitKeys, useShortcuts } from './keys.tsx';
 import { outcomes } from './outcomes.ts';

@@ -6,7 +6,7 @@ import { useEffect, useRef } from 'preact/hooks';
 import type { StaffMemberRole } from '@kith/sdk/types';
 import { SecondFactorRequired } from '../audit/team.tsx';
 import { staffRoles } from '../cases/state.ts';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { navigate, toStaff, toTribe } from '../route.ts';
 import { dialog } from '../store/state.ts';
 import { activity } from '../tribes/activity.ts';

@@ -1,7 +1,7 @@
 // Single-key shortcuts for reviewers.
 
 import { useLayoutEffect, useRef } from 'preact/hooks';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { openSheet, Sheet } from '../ui/sheet.tsx';
 import { strings } from './strings.ts';
 import '../profiles/shortcuts.css';

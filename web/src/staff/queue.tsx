@@ -8,7 +8,7 @@ import type { ListCasesRequest, QueuedCase } from '@kith/sdk/types';
 import { pollInterval, usePolling } from '../cases/api.ts';
 import { joinLabels, kindIcon, label } from '../cases/labels.ts';
 import { strings as common } from '../cases/strings.ts';
-import { formatDateTime, t } from '../i18n/all.ts';
+import { formatDateTime, t } from '../i18n/index.ts';
 import { navigate, toStaff } from '../route.ts';
 import { usePagedQuery } from '../tribes/queries.ts';
 import { Icon } from '../ui/icons.tsx';

@@ -6,7 +6,7 @@ import type { ResolvePersonalLinkResponse } from '@kith/sdk/types';
 import { seenInviteKey } from '../accounts/state.ts';
 import { sharedStorage } from '../api/http.ts';
 import { call, connected, type KithError } from '../api/socket.ts';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { toChat, toPerson } from '../route.ts';
 import { lastError } from '../store/outbox.ts';
 import { dialogs, me, nameOf, person } from '../store/state.ts';

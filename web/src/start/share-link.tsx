@@ -4,7 +4,7 @@ import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { connected, type KithError } from '../api/socket.ts';
 import { Copy } from '../groups/link.tsx';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { fetchPersonalLink, type PersonalLink } from '../people/personal-link.ts';
 import { enqueue } from '../store/outbox.ts';
 import { QRCode } from '../ui/qr-code.tsx';

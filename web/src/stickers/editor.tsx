@@ -8,7 +8,7 @@ import type { StickerPack } from '@kith/sdk/types';
 import { useObjectUrl } from '../files/common.tsx';
 import { openFilePicker } from '../files/picker.ts';
 import { enqueueWithFiles, type AddFile } from '../files/send.ts';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { Picker as EmojiPicker, prepare as prepareEmoji } from '../messages/emoji/picker.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { Sheet } from '../ui/sheet.tsx';

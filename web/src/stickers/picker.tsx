@@ -2,7 +2,7 @@
 
 import { connected } from '../api/socket.ts';
 import type { Sticker, StickerPack } from '@kith/sdk/types';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { isEncrypted } from '../store/encrypted.ts';
 import { Icon } from '../ui/icons.tsx';
 import { closeMenu, openMenu, type MenuPosition } from '../ui/menu.tsx';

@@ -5,7 +5,7 @@ import { useEffect, useRef } from 'preact/hooks';
 import { Icon } from '../ui/icons.tsx';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
 import { parsePoint, formatPoint } from '../nearby/spots.ts';
-import { language, t } from '../i18n/all.ts';
+import { language, t } from '../i18n/index.ts';
 import { find, parseTowns, type NamedPoint, type Town } from './find.ts';
 import list from './towns.txt?url';
 import { strings } from './strings.ts';

@@ -15,7 +15,7 @@ import { navigate, toTribe } from '../route.ts';
 import type { Message } from '@kith/sdk/log';
 import { enqueue, lastError } from '../store/outbox.ts';
 import { dialog, me } from '../store/state.ts';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { samePost } from './activity.ts';
 import { favourites } from './state.ts';
 import { toList, toPost, type Rights } from './common.tsx';

@@ -24,7 +24,7 @@ import type { Dialog } from '../store/dialog.ts';
 import { load, save } from '../store/persist.ts';
 import { enqueue } from '../store/outbox.ts';
 import { nameOf, person } from '../store/state.ts';
-import { formatNumber, t } from '../i18n/all.ts';
+import { formatNumber, t } from '../i18n/index.ts';
 import { useQuery } from './queries.ts';
 import { useField } from './field.tsx';
 import { media, type Rights } from './common.tsx';

@@ -16,7 +16,7 @@ import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
 import { parseTags } from '../nearby/tags.ts';
 import { navigate, toTribe } from '../route.ts';
 import { enqueue, lastError } from '../store/outbox.ts';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { Cover, errorMessage } from './common.tsx';
 import { strings } from './strings.ts';
 

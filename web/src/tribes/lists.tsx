@@ -15,7 +15,7 @@ import { Origin } from '../messages/origin.tsx';
 import { toComment, toTribe } from '../route.ts';
 import { outbox, enqueue, lastError, type OutboxItem } from '../store/outbox.ts';
 import { dialog } from '../store/state.ts';
-import { formatShortTime, t } from '../i18n/all.ts';
+import { formatShortTime, t } from '../i18n/index.ts';
 import { activity, unhidden, unreadNotices } from './activity.ts';
 import { useQuery } from './queries.ts';
 import { favourites, keyOf } from './state.ts';

@@ -19,7 +19,7 @@ import { MuteSettings } from '../push/mute.tsx';
 import { navigate, toChat, toTribe } from '../route.ts';
 import { enqueue } from '../store/outbox.ts';
 import { dialog, me } from '../store/state.ts';
-import { formatShortTime, formatDateTime, t } from '../i18n/all.ts';
+import { formatShortTime, formatDateTime, t } from '../i18n/index.ts';
 import { TribeIntro, TribeRules } from './about.tsx';
 import { promptText, copyLink, withoutToast, type MenuAnchor } from './actions.tsx';
 import { activity } from './activity.ts';

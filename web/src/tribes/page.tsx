@@ -16,7 +16,7 @@ import { searchIn } from '../search/state.ts';
 import type { Dialog } from '../store/dialog.ts';
 import { me, nameOf, person } from '../store/state.ts';
 import { watchConversation } from '../store/sync.ts';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { isRequested, isTranslatable, loadTranslationView } from '../translate/state.ts';
 import type { Rights } from './common.tsx';
 import { Layers, Wall } from './wall.tsx';

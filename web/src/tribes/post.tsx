@@ -24,7 +24,7 @@ import { openPerson } from '../profiles/open.tsx';
 import type { Message } from '@kith/sdk/log';
 import { resend, discard, pending, enqueue, uploading, type OutboxItem } from '../store/outbox.ts';
 import { dialog, me, nameOf, person } from '../store/state.ts';
-import { formatShortTime, formatDateTime, formatNumber, t } from '../i18n/all.ts';
+import { formatShortTime, formatDateTime, formatNumber, t } from '../i18n/index.ts';
 import { activity, samePost } from './activity.ts';
 import { affectsVisibility, useQuery, useAuthors } from './queries.ts';
 import { favourites } from './state.ts';

@@ -19,7 +19,7 @@ import { pending, enqueue, type OutboxItem } from '../store/outbox.ts';
 import { dialog, me, nameOf, person } from '../store/state.ts';
 import { watchConversation } from '../store/sync.ts';
 import { serverNow } from '../store/time.ts';
-import { formatShortTime, formatDateTime, t } from '../i18n/all.ts';
+import { formatShortTime, formatDateTime, t } from '../i18n/index.ts';
 import { commentMenu } from './actions.tsx';
 import { activity, samePost } from './activity.ts';
 import { affectsVisibility, useQuery, useAuthors, useEvents, usePagedQuery, usePendingItems } from './queries.ts';

@@ -7,7 +7,7 @@ import { Lazy } from '../ui/lazy.tsx';
 import type { MenuItem } from '../ui/menu.tsx';
 import type { Dialog } from '../store/dialog.ts';
 import { dialog, me } from '../store/state.ts';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { isRequested, isTranslatable, loadTranslationView } from '../translate/state.ts';
 
 interface TranslationTarget {

@@ -14,7 +14,7 @@ import { searchIn } from '../search/state.ts';
 import { enqueue } from '../store/outbox.ts';
 import { dialog, nameOf, person, tribes } from '../store/state.ts';
 import { watchConversation, scheduleSync } from '../store/sync.ts';
-import { formatFutureTime, formatNumber, t } from '../i18n/all.ts';
+import { formatFutureTime, formatNumber, t } from '../i18n/index.ts';
 import { TribeIntro, TribeRules } from './about.tsx';
 import { affectsVisibility, useQuery } from './queries.ts';
 import { recordVisit } from './state.ts';

@@ -18,7 +18,7 @@ import { openOwnPage } from '../people/follows.ts';
 import { route, toTribe } from '../route.ts';
 import { isMuted, type Dialog } from '../store/dialog.ts';
 import { tribes } from '../store/state.ts';
-import { formatNumber, t } from '../i18n/all.ts';
+import { formatNumber, t } from '../i18n/index.ts';
 import { unreadNotices } from './activity.ts';
 import { discoveryEnabled } from './discovery.ts';
 import { cards } from './state.ts';

@@ -14,7 +14,7 @@ import { markSeen } from '../messages/read-marker.ts';
 import type { Dialog } from '../store/dialog.ts';
 import { pendingMessages } from '../store/pending-messages.ts';
 import { dialog, me } from '../store/state.ts';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 import { affectsVisibility, useNewPosts, usePagedQuery, usePendingItems } from './queries.ts';
 import { LoadMore, media, EmptyState, toWall, type Rights } from './common.tsx';
 import { PostLoader, UnsentPost } from './post.tsx';

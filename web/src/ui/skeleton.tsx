@@ -2,7 +2,7 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { t } from '../i18n/all.ts';
+import { t } from '../i18n/index.ts';
 
 const showDelay = 300;
 

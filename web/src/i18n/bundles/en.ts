@@ -1,3 +1,3 @@
 // Every screen's strings in one language, by the path of their module.
 
-export default import.meta.glob<object>(['/src/**/i18n/en.ts', '/src/i18n/lazy/en.ts'], { eager: true, import: 'en' });
+export default import.meta.glob<object>('/src/**/i18n/en.ts', { eager: true, import: 'en' });

@@ -1,3 +1,3 @@
 // Every screen's strings in one language, by the path of their module.
 
-export default import.meta.glob<object>(['/src/**/i18n/ru.ts', '/src/i18n/lazy/ru.ts'], { eager: true, import: 'ru' });
+export default import.meta.glob<object>('/src/**/i18n/ru.ts', { eager: true, import: 'ru' });

@@ -1,3 +1,3 @@
 // Every screen's strings in one language, by the path of their module.
 
-export default import.meta.glob<object>(['/src/**/i18n/zh.ts', '/src/i18n/lazy/zh.ts'], { eager: true, import: 'zh' });
+export default import.meta.glob<object>('/src/**/i18n/zh.ts', { eager: true, import: 'zh' });

@@ -2,7 +2,7 @@
 
 import { useSignal } from '@preact/signals';
 import { useMemo } from 'preact/hooks';
-import { language, t, type Language } from '../../i18n/all.ts';
+import { language, t, type Language } from '../../i18n/index.ts';
 import { Icon } from '../../ui/icons.tsx';
 import { find, parse, type Emoji } from './names.ts';
 import './picker.css';

@@ -5,7 +5,7 @@ import { useEffect, useRef } from 'preact/hooks';
 import { Icon } from '../../ui/icons.tsx';
 import { RowLabel } from '../../ui/rows.tsx';
 import { openSheet, Sheet } from '../../ui/sheet.tsx';
-import { language } from '../../i18n/all.ts';
+import { language } from '../../i18n/index.ts';
 import { markPrivate, locationError, unmarkPrivate } from '../locate.ts';
 import { loadLocalState, localStateVersion } from '../state.ts';
 import { hasConsent, attempt, busy, locationErrorMessage } from '../visibility.tsx';
