@@ -65,7 +65,7 @@ function People({ chosen, next }: { chosen: Signal<readonly string[]>; next: () 
           <p class="pad">
             <button class="button main" onClick={follow}>
               <Icon name="forward" small />
-              {t.openLink}
+              {t.followLink}
             </button>
           </p>
         )}

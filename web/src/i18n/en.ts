@@ -237,8 +237,6 @@ export const en = {
   paymentReceipt: 'Receipt',
   liveLocation: 'Live location',
   contact: 'Contact',
-
-  // App shell
   loading: 'Loading',
 
   // Signing in
@@ -407,6 +405,7 @@ export const en = {
 
   // New chat
   nameOrUsername: 'Name or @username',
+  followLink: 'Open link',
   nameOrLink: 'Name, @username or link',
   nobodyFound: 'No results.',
   howToFindPeople: 'To find someone new, enter their exact username, or send them your invite link.',

@@ -377,6 +377,7 @@ export const ru: Text = {
   youWereRemoved: 'Вас удалили из этого чата',
   onlyByAdmin: 'Снова пригласить вас может только администратор.',
   nameOrUsername: 'Имя или @имя',
+  followLink: 'Открыть ссылку',
   nameOrLink: 'Имя, @имя или ссылка',
   nobodyFound: 'Ничего не найдено.',
   howToFindPeople:

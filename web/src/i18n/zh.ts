@@ -353,6 +353,7 @@ export const zh: Text = {
   youWereRemoved: '你已被移出此聊天',
   onlyByAdmin: '只有管理员可以再次邀请你。',
   nameOrUsername: '姓名或 @用户名',
+  followLink: '打开链接',
   nameOrLink: '姓名、@用户名或链接',
   nobodyFound: '无结果。',
   howToFindPeople: '要查找新联系人，请输入对方完整的用户名，或把你的邀请链接发给对方。',
