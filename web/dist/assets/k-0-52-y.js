@@ -1,1 +1,0 @@
-export{t as view,n as viewOnce,r as viewSlides}from"./kC74ilAl.js";

@@ -1,1 +1,0 @@
-import{Eo as e,Fi as t,bi as n,do as r,ho as i}from"./first-B7gSARFS.js";function a(r,i,a){t(`Messages.Send`,{conversation_id:r,content:i,reply:a?{seq:a}:void 0},{afterSeq:e(n(r).value)??0})}var o=(e,t,n=``)=>e.peer||!i(n)||t.includes(`@`)?t:`${t}@${r(n)}`,s=(e,t,n)=>a(e.conversation_id,{text:{text:o(e,t,n)}});export{s as n,a as r,o as t};

@@ -1,1 +1,0 @@
-export{n as cropAvatar}from"./kylypJeK.js";

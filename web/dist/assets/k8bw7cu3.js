@@ -1,1 +1,0 @@
-export{t as GeneratedMessage,n as OpenAnswers,r as Stop}from"./kDHQD-EX.js";

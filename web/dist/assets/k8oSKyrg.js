@@ -1,1 +1,0 @@
-import{Po as e,Tn as t}from"./first-B7gSARFS.js";var n=e(()=>!t.value.length||t.value.includes(`listed_page`));export{n as t};

@@ -1,1 +1,0 @@
-export{t as asItem,n as blobToUpload,r as blobsOf,i as cancel,a as confirmOriginals,o as enqueueWithFiles,s as progress,c as reportProgress,l as saveConverted,u as sendFiles,d as sendVoice,f as takeReply}from"./kBQGC0dV.js";

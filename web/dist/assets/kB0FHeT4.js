@@ -1,1 +1,0 @@
-export{t as strings}from"./k9HqOVa9.js";

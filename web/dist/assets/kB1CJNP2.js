@@ -1,1 +1,0 @@
-export{t as AskAssistant,n as AskForAdvice,r as messageGrant}from"./kBTlIRcK.js";

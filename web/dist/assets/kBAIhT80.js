@@ -1,1 +1,0 @@
-import{n as e,t}from"./kCx54Mqn.js";import{Ka as n}from"./first-B7gSARFS.js";var r=await t(t=>e(Object.assign({"./i18n/en.ts":()=>n(()=>import(`./kB80uupz.js`),[]),"./i18n/ru.ts":()=>n(()=>import(`./kC80Ffno.js`),[]),"./i18n/zh.ts":()=>n(()=>import(`./k___i54o.js`),[])}),`./i18n/${t}.ts`,3));export{r as t};

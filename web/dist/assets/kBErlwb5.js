@@ -1,1 +1,0 @@
-var e=e=>e.split(/[,;，；、]|\s(?=[#＃])/).map(e=>e.replace(/^[#＃\s]+/,``).trim().toLowerCase()).filter(Boolean);export{e as t};

@@ -1,1 +1,0 @@
-export{t as errorText}from"./kD7MxEnR.js";

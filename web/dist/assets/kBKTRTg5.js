@@ -1,1 +1,0 @@
-export{t as DataRequestRow,n as DataRights,r as DecisionResult}from"./kCfd52Bg.js";

@@ -1,1 +1,0 @@
-import{Ba as e}from"./first-B7gSARFS.js";function t(){let t=new Intl.DisplayNames(e.value,{type:`region`,fallback:`none`}),n=[...`ABCDEFGHIJKLMNOPQRSTUVWXYZ`];return n.flatMap(e=>n.map(t=>e+t)).filter(e=>t.of(e)&&new Intl.Locale(`und-${e}`).region===e&&!/^(EU|EZ|UN|QO|X[AB]|ZZ)$/.test(e)).map(e=>[e,t.of(e)]).sort((t,n)=>t[1].localeCompare(n[1],e.value))}export{t};

@@ -1,1 +1,0 @@
-import{si as e}from"./first-B7gSARFS.js";var t=e({key:`premium`,first:{},ask:e=>e(`Premium.Get`,{}),after:e=>e,events:[`PremiumChanged`]});export{t};

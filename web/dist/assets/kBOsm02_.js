@@ -1,1 +1,0 @@
-import{t as e}from"./kkaBy61r.js";navigator.serviceWorker.register(e(`/worker.js`)).catch(()=>{});

@@ -1,1 +1,0 @@
-export{t as JoinScreen,n as asDialog}from"./kb36mArA.js";

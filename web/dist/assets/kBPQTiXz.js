@@ -1,1 +1,0 @@
-export{t as AddressBook}from"./kCYAgEtl.js";

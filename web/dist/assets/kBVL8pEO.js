@@ -1,1 +1,0 @@
-import{Ka as e,Ro as t}from"./first-B7gSARFS.js";import{n,t as r}from"./kCx54Mqn.js";var i=await r(t=>n(Object.assign({"./i18n/en.ts":()=>e(()=>import(`./knQfiEHu.js`),[]),"./i18n/ru.ts":()=>e(()=>import(`./kBiDOJ_A.js`),[]),"./i18n/zh.ts":()=>e(()=>import(`./kDjgTA7l.js`),[])}),`./i18n/${t}.ts`,3)),a=t(!1),o=()=>{a.value=!0},s=()=>{a.value=!1};export{i,o as n,a as r,s as t};

@@ -1,1 +1,0 @@
-export{t as changePushSettings,n as permission,r as purpose,i as push,a as register,o as renewed,s as requestPermission,c as supported,l as timeZone,u as unsubscribe}from"./kCPaBYyD.js";

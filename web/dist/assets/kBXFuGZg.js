@@ -1,1 +1,0 @@
-import{Fr as e,Ga as t,Lr as n,Zt as r}from"./first-B7gSARFS.js";var i=({hasEarlier:i,...a})=>n(`li`,{children:n(`button`,{class:`wide`,onClick:()=>r(a,{hasEarlier:i}),children:[n(e,{name:`flag`}),t.report]})});export{i as t};

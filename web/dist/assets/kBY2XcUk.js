@@ -1,1 +1,0 @@
-var e={zoomIn:`Приблизить`,zoomOut:`Отдалить`,recenter:`Исходный вид`};export{e as ru};

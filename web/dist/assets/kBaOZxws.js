@@ -1,1 +1,0 @@
-export{t as InlineKeyboard,n as Keyboard}from"./kCdUnNLt.js";

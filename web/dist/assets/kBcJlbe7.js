@@ -1,1 +1,0 @@
-export{t as Alert,n as LiveBanner}from"./kCCLkire.js";

@@ -1,1 +1,0 @@
-export{t as answerCall,r as declineCall,o as hangUpBeforeSignOut}from"./kDYGgHhP.js";import"./kC5H3Uyb.js";

@@ -1,1 +1,0 @@
-import{t as e}from"./kDAJBgMN.js";var t=()=>Object.entries(e.genders),n=e=>t().find(([t])=>t===e)?.[1]??e,r=e=>t().find(([,t])=>t.toLowerCase()===e.toLowerCase())?.[0]??e,i=()=>Object.values(e.genders);export{i as n,r,n as t};

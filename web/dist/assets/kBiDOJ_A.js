@@ -1,1 +1,0 @@
-var e={call:`Звонок`,join:`Присоединиться`,full:`Мест нет`,callAgain:`Позвонить снова`,callBack:`Перезвонить`,records:{outgoing:`Исходящий звонок`,incoming:`Входящий звонок`,group:`Групповой звонок`,canceled:`Отменённый звонок`,declined:`Отклонённый звонок`,unanswered:`Звонок без ответа`,failed:`Прерванный звонок`},voice:`Аудио`};export{e as ru};

@@ -1,1 +1,0 @@
-export{t as NewPoll}from"./kBfaN4nm.js";

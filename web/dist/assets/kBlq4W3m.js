@@ -1,1 +1,0 @@
-import{lo as e}from"./first-B7gSARFS.js";var t=4503,n=`#deleted`,r={1:`expired`,101:`invalid`,109:`expired`,3005:`expired`,3500:`invalid`,3504:`replaced`,4501:`exposed`,[e]:`signedOut`},i=e=>e?r[e]??`other`:void 0;export{n,i as r,t};

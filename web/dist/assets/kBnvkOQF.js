@@ -1,1 +1,0 @@
-export{t as backUp,n as backingUp,r as configureBackup,i as deleteBackup,a as restoreBackup}from"./kCDiW8jQ.js";

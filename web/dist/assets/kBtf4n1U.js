@@ -1,1 +1,0 @@
-export{t as ReminderBanner,n as Reminders}from"./kCM3YFCQ.js";

@@ -1,1 +1,0 @@
-import{n as e,r as t,s as n}from"./h3-js.es-C3lBGHZF.js";import{o as r}from"./kBH6VgMe.js";var i=6;async function a(e){let{latitude:t,longitude:a}=e??await r();return n(t,a,i)}var o=async e=>t(await a(e),5),s=t=>e(t).map(e=>e.toFixed(2)).join(`, `);export{o as district,s as formatCenter,a as homeArea};

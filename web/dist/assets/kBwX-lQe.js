@@ -1,1 +1,0 @@
-import{si as e}from"./first-B7gSARFS.js";var t=e({key:`age`,first:{},events:[`AgeChanged`],ask:e=>e(`Ages.Get`,{}),after:e=>e}),n=()=>[`UNDER_14`,`FROM_14_TO_15`,`FROM_16_TO_17`].includes(t.value.band??``),r=()=>n()&&t.value.band!==`FROM_16_TO_17`;export{n,r,t};

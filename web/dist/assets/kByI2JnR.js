@@ -1,1 +1,0 @@
-export{t as saveMessage}from"./kBifBjju.js";

@@ -1,1 +1,0 @@
-function e(e=0){let t=Math.round(e/1e3),n=e=>String(Math.floor(e)%60).padStart(2,`0`);return t<3600?`${Math.floor(t/60)}:${n(t)}`:`${Math.floor(t/3600)}:${n(t/60)}:${n(t)}`}export{e as t};

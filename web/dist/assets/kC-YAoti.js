@@ -1,1 +1,0 @@
-import{si as e}from"./first-B7gSARFS.js";var t=e({key:`bots`,first:void 0,ask:e=>e(`Bots.List`,{}),after:(e,{method:t,request:n})=>t===`Bots.Delete`?{...e,bots:e?.bots?.filter(e=>e.bot_id!==n.bot_id)}:e,events:[`OwnBotsChanged`]});export{t};

@@ -1,1 +1,0 @@
-export{t as StickerPackLink,n as openEditor,r as openPack}from"./kDC89IkR.js";

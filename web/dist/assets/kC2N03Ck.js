@@ -1,1 +1,0 @@
-export{t as Audience,n as changeReaders,r as edit,i as isValidAudience,a as openPostEditor}from"./kDCuqZfx.js";

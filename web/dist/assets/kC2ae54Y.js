@@ -1,1 +1,0 @@
-import{n as e,o as t,s as n,t as r}from"./h3-js.es-C3lBGHZF.js";var i=5,a=([e,t])=>({latitude:e,longitude:t}),o=t=>a(e(t)),s=e=>r(e).map(a),c=({latitude:e=0,longitude:t=0})=>n(e,t,i),l=e=>t(c(e),1).map(e=>parseInt(e.slice(-13),16));export{s as i,c as n,l as r,o as t};

@@ -1,1 +1,0 @@
-export{t as MemberTabs}from"./kCogC7Uo.js";

@@ -1,1 +1,0 @@
-import{Ka as e}from"./first-B7gSARFS.js";import{n as t,t as n}from"./kCx54Mqn.js";var r=await n(n=>t(Object.assign({"./i18n/en.ts":()=>e(()=>import(`./kDAjEaPY.js`),[]),"./i18n/ru.ts":()=>e(()=>import(`./kBzWlVtY.js`),[]),"./i18n/zh.ts":()=>e(()=>import(`./kB-YZq6e.js`),[])}),`./i18n/${n}.ts`,3));export{r as t};

@@ -1,1 +1,0 @@
-export{n as openSafetyNumber}from"./kC9w6kvO.js";

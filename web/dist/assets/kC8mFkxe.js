@@ -1,1 +1,0 @@
-import{t as e}from"./kDAJBgMN.js";function t({network_type:t=``,carrier:n}){return[new Map(Object.entries(e.networkTypes)).get(t)??t,n].filter(Boolean).join(` · `)}export{t};

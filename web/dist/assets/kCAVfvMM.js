@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kDntPht7.js","assets/first-B7gSARFS.js","assets/kXKyaHtl.js","assets/first-BYQaWBcB.css"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kCx54Mqn.js";import{Ka as n}from"./first-B7gSARFS.js";var r=await t(t=>e(Object.assign({"./i18n/en.ts":()=>n(()=>import(`./kBuG4V8K.js`),[]),"./i18n/ru.ts":()=>n(()=>import(`./kDntPht7.js`),__vite__mapDeps([0,1,2,3])),"./i18n/zh.ts":()=>n(()=>import(`./kPyT3j_4.js`),[])}),`./i18n/${t}.ts`,3));export{r as t};

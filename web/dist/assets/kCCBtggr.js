@@ -1,1 +1,0 @@
-var e=e=>/\p{Nd}/u.test(String.fromCodePoint(e));function t(t){let n=t.codePointAt(0),r=n;for(;e(r-1);)r--;return String((n-r)%10)}var n=e=>e.replace(/[\uff00-\uffef]/g,e=>e.normalize(`NFKC`)).replace(/[\p{White_Space}\p{Dash}\p{Cf}()[\]./·ー・。]/gu,``).replace(/\p{Nd}/gu,t);export{n as t};

@@ -1,1 +1,0 @@
-var e={zoomIn:`放大`,zoomOut:`缩小`,recenter:`回到初始位置`};export{e as zh};

@@ -1,1 +1,0 @@
-import{Ro as e}from"./first-B7gSARFS.js";var t=e(void 0),n=e([]),r=e(new Map),i=e({muted:!1,camera:!1,screen:!1}),a=e(void 0),o=e([]),s=e({});export{n as a,o as i,s as n,i as o,a as r,r as s,t};

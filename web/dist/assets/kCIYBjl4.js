@@ -1,1 +1,0 @@
-export{r as signOut}from"./kD2UNI0N.js";

@@ -1,1 +1,0 @@
-export{t as findFormatting,n as markers,r as parseMarkdown,i as previewableLinks,a as toMarkdown}from"./kDP8t2lS.js";

@@ -1,1 +1,0 @@
-export{t as AcceptTerms,n as Terms}from"./kBZFkZXe.js";

@@ -1,1 +1,0 @@
-import{qr as e}from"./first-B7gSARFS.js";var t=1;function n(n){let r=e.value.find(e=>e.purpose===n);return{on:r&&!!r.given,set:r=>void(r?e.does(`Consents.Give`,{purpose:n,version:t}):e.does(`Consents.Withdraw`,{purpose:n})).catch(()=>{})}}export{n as t};

@@ -1,1 +1,0 @@
-function e(e,t){let n=n=>Math.floor(n*e.length/t),r=Array.from({length:t},(t,r)=>Math.max(0,...e.slice(n(r),Math.max(n(r)+1,n(r+1))))),i=Math.max(...r)||1;return r.map(e=>e/i)}export{e as t};

@@ -1,1 +1,0 @@
-export{t as inviteSheet}from"./kR-qkLVo.js";

@@ -1,1 +1,0 @@
-import{Ro as e,_a as t,ya as n}from"./first-B7gSARFS.js";var r=e=>`once:${e.conversation_id}:${e.seq}:`,i=e(new Map),a=e=>i.value.get(r(e));function o(e,t){i.value=new Map(i.value).set(r(e),t),n(r(e),t)}async function s(e){let n=(await t(r(e))).get(r(e));n!==void 0&&n<(a(e)??1/0)&&(i.value=new Map(i.value).set(r(e),n))}export{s as n,o as r,a as t};

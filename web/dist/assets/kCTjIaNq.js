@@ -1,1 +1,0 @@
-export{t as Devices,n as devices,r as fetchDevices,i as sorted}from"./kDg2ncz-.js";

@@ -1,1 +1,0 @@
-export{t as approveDevice,n as askRecoveryKey,r as confirmReset,i as showLinkCode,a as showRecoveryKey}from"./kRb-3wXg.js";

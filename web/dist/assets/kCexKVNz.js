@@ -1,1 +1,0 @@
-import{n as e,t}from"./kCx54Mqn.js";import{Ka as n}from"./first-B7gSARFS.js";var r=await t(t=>e(Object.assign({"./i18n/en.ts":()=>n(()=>import(`./kCIM2Rgj.js`),[]),"./i18n/ru.ts":()=>n(()=>import(`./kDqWtagD.js`),[]),"./i18n/zh.ts":()=>n(()=>import(`./kBm7RYkh.js`),[])}),`./i18n/${t}.ts`,3));export{r as t};

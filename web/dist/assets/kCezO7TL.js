@@ -1,1 +1,0 @@
-export{n as sendCommand}from"./k13UZjl3.js";

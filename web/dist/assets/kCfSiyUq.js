@@ -1,1 +1,0 @@
-var e={zoomIn:`Zoom in`,zoomOut:`Zoom out`,recenter:`Recenter`};export{e as en};

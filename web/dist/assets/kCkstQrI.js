@@ -1,1 +1,0 @@
-import{Ka as e}from"./first-B7gSARFS.js";import{n as t,t as n}from"./kCx54Mqn.js";var r=await n(n=>t(Object.assign({"./i18n/en.ts":()=>e(()=>import(`./kDv5PfEm.js`),[]),"./i18n/ru.ts":()=>e(()=>import(`./kD078_V_.js`),[]),"./i18n/zh.ts":()=>e(()=>import(`./kCDxd0FL.js`),[])}),`./i18n/${n}.ts`,3));export{r as t};

@@ -1,1 +1,0 @@
-export{t as centerOf,n as districtOf,r as districts,i as outlineOf}from"./kC2ae54Y.js";

@@ -1,1 +1,0 @@
-export{t as applyState,n as busyIn,r as fetchState,i as latestCalls,a as markEnded,o as playsRingtone,s as setRinging,c as silence}from"./kC5H3Uyb.js";

@@ -1,1 +1,0 @@
-export{t as Help}from"./kCUFAM33.js";

@@ -1,1 +1,0 @@
-export{t as Meetup,n as NextMeetup}from"./kDup6ynD.js";

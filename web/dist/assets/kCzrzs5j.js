@@ -1,1 +1,0 @@
-import{Lr as e,en as t,mn as n,or as r}from"./first-B7gSARFS.js";function i({dialog:i,says:a,children:o}){return e(`div`,{class:`profile`,children:[e(r,{dialog:i,size:88}),e(`h2`,{dir:`auto`,children:n(i)}),e(`p`,{class:`small soft`,children:t(i)}),a&&e(`p`,{class:`bio`,dir:`auto`,children:a}),o]})}export{i as t};

@@ -1,1 +1,0 @@
-export{t as commentMenu,n as copyLink,r as postMenu,i as promptText,a as sanctions,o as shareMenu,s as withoutToast}from"./kocwzk5r.js";

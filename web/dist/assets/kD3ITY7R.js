@@ -1,1 +1,0 @@
-export{t as EvidenceContent}from"./kHBXcoZT.js";

@@ -1,1 +1,0 @@
-export{n as openSendMenu,i as showScheduled}from"./kBq3rL0A.js";

@@ -1,1 +1,0 @@
-export{t as EmptyGroup,n as InviteButtons}from"./kDchS18m.js";

@@ -1,1 +1,0 @@
-import{Fr as e,Lr as t}from"./first-B7gSARFS.js";var n=({icon:n,name:r,act:i,bad:a})=>t(`li`,{children:t(`button`,{class:a?`bad`:`wide`,onClick:i,children:[t(e,{name:n}),r]})});export{n as t};

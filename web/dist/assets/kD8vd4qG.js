@@ -1,1 +1,0 @@
-var e={every:{DAILY:e=>e===1?`每天`:`每 ${e} 天`,WEEKLY:e=>e===1?`每周`:`每 ${e} 周`,MONTHLY:e=>e===1?`每月`:`每 ${e} 个月`},everyOn:(e,t)=>`${e}的${t}`,weekday:(e,t)=>`${t<0?`最后一个`:t?`第${`一二三四`[t-1]}个`:``}星期${`日一二三四五六`[e]}`,monthDay:e=>e<0?`最后一天`:` ${e} 日`,repeats:`重复`,never:`不重复`,repeatsHint:`选项取决于开始日期`,interval:`频率`,times:`场次数`,timesSays:`每场名额单独计算`};export{e as zh};

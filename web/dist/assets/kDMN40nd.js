@@ -1,1 +1,0 @@
-import{n as e,t}from"./kCx54Mqn.js";import{Ka as n}from"./first-B7gSARFS.js";var r=await t(t=>e(Object.assign({"./i18n/en.ts":()=>n(()=>import(`./kBdEMLji.js`),[]),"./i18n/ru.ts":()=>n(()=>import(`./kC0U0tik.js`),[]),"./i18n/zh.ts":()=>n(()=>import(`./kDsozDvl.js`),[])}),`./i18n/${t}.ts`,3));export{r as t};

@@ -1,1 +1,0 @@
-export{t as SelectionBar,n as textOfMessages}from"./kBwTKOCn.js";

@@ -1,1 +1,0 @@
-export{r as askConsent}from"./kBy47znd.js";

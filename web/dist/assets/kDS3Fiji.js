@@ -1,1 +1,0 @@
-export{o as position}from"./kBH6VgMe.js";

@@ -1,1 +1,0 @@
-export{o as withReauthentication}from"./kDbeqYV6.js";

@@ -1,1 +1,0 @@
-export{t as Picker,n as prepare}from"./kBO-x5N2.js";

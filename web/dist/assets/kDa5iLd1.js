@@ -1,1 +1,0 @@
-export{r as warnOfExport,i as warnOfOperatorExport}from"./kC1yAc3O.js";

@@ -1,1 +1,0 @@
-export{n as ChatPicker,r as Forward}from"./kBNaRn1i.js";

@@ -1,1 +1,0 @@
-export{t as Home,n as Tribes,r as Unread,i as Welcome,a as cardOf,o as offeredStreams,s as streams}from"./kDg_nJlJ.js";

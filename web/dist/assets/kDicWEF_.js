@@ -1,1 +1,0 @@
-export{t as chooseAndCall}from"./kBbVDsYK.js";

@@ -1,1 +1,0 @@
-var e={choose:`Choose a location`,town:`City or coordinates`,towns:`Cities`,says:`Your search stays on this device. City data from GeoNames.`,chooseFirst:`Choose a location from the list, or clear this field.`,none:`No results. Try a larger city nearby, or enter coordinates like 48.86, 2.35.`};export{e as en};

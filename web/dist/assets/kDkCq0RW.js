@@ -1,1 +1,0 @@
-import{Ka as e}from"./first-B7gSARFS.js";import{n as t,t as n}from"./kCx54Mqn.js";var r=await n(n=>t(Object.assign({"./i18n/en.ts":()=>e(()=>import(`./kBbcg8Aw.js`),[]),"./i18n/ru.ts":()=>e(()=>import(`./kDlkxIDp.js`),[]),"./i18n/zh.ts":()=>e(()=>import(`./kC_tW4hl.js`),[])}),`./i18n/${n}.ts`,3));export{r as t};

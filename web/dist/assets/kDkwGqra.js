@@ -1,1 +1,0 @@
-export{t as StickerImage,n as StickerMessage,r as useNearViewport}from"./kCnOh57q.js";

@@ -1,1 +1,0 @@
-export{t as PersonActions,n as block,r as confirmBlock,i as unblock}from"./kUfsnYAI.js";

@@ -1,1 +1,0 @@
-export{t as ShortcutSheet}from"./kCe49lF9.js";

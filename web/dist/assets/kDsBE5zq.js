@@ -1,1 +1,0 @@
-import{Ba as e}from"./first-B7gSARFS.js";var t=(t,n=t<10?1:2)=>(t<.8?t*1e3:t).toLocaleString(e.value,{style:`unit`,unit:t<.8?`meter`:`kilometer`,maximumSignificantDigits:n});export{t};

@@ -1,1 +1,0 @@
-export{r as fetchFile}from"./kCfaYls0.js";

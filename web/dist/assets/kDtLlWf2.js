@@ -1,1 +1,0 @@
-export{t as confirmClearSecret,n as confirmEnd,r as endSecretChat,i as openTimerMenu,a as setTimer,o as showError,s as startSecretChat,c as timerChoices,l as timerOf}from"./kTwvxfeF.js";

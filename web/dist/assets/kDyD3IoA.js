@@ -1,1 +1,0 @@
-import{Go as e,No as t,ia as n,na as r}from"./first-B7gSARFS.js";function i(i){let a=t({});return e(()=>{n.value&&r(`Bots.Get`,{bot_id:i}).then(({bot:e})=>{a.value={settings:e?.settings}},e=>{a.value={error:e.message}})},[i,n.value]),a.value}export{i as t};

@@ -1,1 +1,0 @@
-import{Ii as e,jr as t,xa as n}from"./first-B7gSARFS.js";import{t as r}from"./kDAJBgMN.js";var i=e=>t(r.switchAsk,r.switchSays(e.user),r.switchAccount,()=>{n(e).then(e=>e?location.reload():a())});function a(){e.value=r.ended.invalid.title}export{i as askToSwitch,a as refuseLink};

@@ -1,1 +1,0 @@
-export{t as affectsMessages,n as quoteAuthor,r as quoteText,i as toMessage}from"./kDr6yR2K.js";

@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kCBZHqsZ.js","assets/first-B7gSARFS.js","assets/kXKyaHtl.js","assets/first-BYQaWBcB.css","assets/kD9rk2ku.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kCx54Mqn.js";import{Ka as n}from"./first-B7gSARFS.js";var r=await t(t=>e(Object.assign({"./i18n/en.ts":()=>n(()=>import(`./kCBZHqsZ.js`),__vite__mapDeps([0,1,2,3])),"./i18n/ru.ts":()=>n(()=>import(`./kD9rk2ku.js`),__vite__mapDeps([4,1,2,3])),"./i18n/zh.ts":()=>n(()=>import(`./kByNA_BQ.js`),[])}),`./i18n/${t}.ts`,3));export{r as t};

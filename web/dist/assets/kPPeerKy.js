@@ -1,1 +1,0 @@
-export{t as askBan,n as askRestrict,r as askRoles,i as durations,a as expiryAfter,o as rightNames,s as roleSummary}from"./kCvhlnDD.js";

@@ -1,1 +1,0 @@
-export{t as transfer,n as uploadAll,r as uploadFile}from"./kDMtxbWR.js";

@@ -1,1 +1,0 @@
-export{t as decryptBlob,n as decryptFile,r as encryptBlob,i as encryptFile,a as paddedSize,o as withSafeType}from"./kgpthW2P.js";

@@ -1,1 +1,0 @@
-export{t as ContactCard,n as isPhoneNumber}from"./kBzNEm9p.js";

@@ -1,4 +1,0 @@
-function e(e,r){let i=new Intl.DisplayNames(r,{type:`region`});return e.trim().split(`
-
-`).map(e=>e.split(`
-`).map(e=>{let r=e.indexOf(` `);if(r<0)return t(e,i.of(n(e))??e);let[a,o]=e.slice(r+1).split(`|`);return t(e.slice(0,r),a,o)}))}var t=(e,t,n=``)=>({emoji:e,name:t,words:` ${t} ${n}`.toLowerCase()}),n=e=>[...e].map(e=>String.fromCharCode(e.codePointAt(0)-127462+65)).join(``);function r(e,t){let n=t.toLowerCase().split(/\s+/).filter(Boolean),r=` ${n.join(` `)}`,i=({words:e})=>e.startsWith(r)?0:n.every(t=>e.includes(` ${t}`))?1:2;return e.flat().filter(e=>n.every(t=>e.words.includes(t))).sort((e,t)=>i(e)-i(t))}export{e as n,r as t};

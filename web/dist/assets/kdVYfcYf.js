@@ -1,1 +1,0 @@
-var e=(e=0)=>e*Math.PI/180;function t(t,n){let r=(t,n)=>Math.sin((e(t)-e(n))/2)**2,i=r(t.latitude,n.latitude)+Math.cos(e(t.latitude))*Math.cos(e(n.latitude))*r(t.longitude,n.longitude);return 12742014*Math.asin(Math.min(1,Math.sqrt(i)))}export{t};

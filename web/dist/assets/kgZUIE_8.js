@@ -1,1 +1,0 @@
-export{Lt as canRefreshToken,Ht as refreshToken}from"./first-B7gSARFS.js";

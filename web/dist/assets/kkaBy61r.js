@@ -1,1 +1,0 @@
-var e={createScriptURL:e=>e},t=self.trustedTypes?.createPolicy(`worker`,e)??e,n=e=>t.createScriptURL(e);export{n as t};

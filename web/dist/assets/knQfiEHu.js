@@ -1,1 +1,0 @@
-var e={call:`Call`,join:`Join call`,full:`Call is full`,callAgain:`Call again`,callBack:`Call back`,records:{outgoing:`Outgoing call`,incoming:`Incoming call`,group:`Group call`,canceled:`Canceled call`,declined:`Declined call`,unanswered:`Unanswered call`,failed:`Failed call`},voice:`Voice`};export{e as en};

@@ -1,1 +1,0 @@
-export{t as PremiumHint,n as formatLimit,r as offerHigherLimit,i as requirePremium}from"./k3etdaGw.js";

@@ -1,1 +1,0 @@
-import{Lo as e,Ro as t,ia as n}from"./first-B7gSARFS.js";var r=t(void 0);async function i(){let e=await fetch(`/map.json`);if(!e.ok)return;let t=await e.json();r.value=t.tile_url?t:null}e(()=>{n.value&&r.value===void 0&&i().catch(()=>{})});export{r as t};

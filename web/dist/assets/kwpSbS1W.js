@@ -1,1 +1,0 @@
-export{t as RuleLabel,n as ruleStrings}from"./kUhQTUvg.js";

@@ -1,1 +1,0 @@
-import{Go as e,Qi as t,Vr as n,Zi as r,ia as i}from"./first-B7gSARFS.js";import{t as a}from"./kRb-3wXg.js";import{n as o}from"./kC9w6kvO.js";function s({path:[s,c=``,l]}){let u=i.value&&n.value!==`starting`;return e(()=>{u&&(location.replace(s===`link`?t(`encryption`):r(c)),s===`link`?a(c):o(c,l))},[u,s,c,l]),null}export{s as EncryptionLink};

@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/portal-qQvyugC.js","assets/first-B7gSARFS.js","assets/kXKyaHtl.js","assets/first-BYQaWBcB.css","assets/kDAJBgMN.js","assets/kD3FaJnc.js","assets/kCx54Mqn.js","assets/kDrkDBmV.js","assets/kC-kJ8nS.js","assets/portal-DsDOgZ2H.css"])))=>i.map(i=>d[i]);
-import{Ka as e}from"./first-B7gSARFS.js";var t=()=>e(()=>import(`./portal-qQvyugC.js`).then(e=>e.startPortal()),__vite__mapDeps([0,1,2,3,4,5,6,7,8,9]));export{t as startPortal};
