@@ -13,7 +13,7 @@ import { strings } from './strings.ts';
 export const newCaseSection: Section = { icon: 'letter', roles: ['PRIVACY'], title: () => strings.newCase, Page };
 
 function Page() {
-  const draft = useSignal<Partial<OpenCaseRequest>>({ kind: 'RIGHTS', right: 'ACCESS', confidential: true });
+  const draft = useSignal<Partial<OpenCaseRequest>>({ kind: 'RIGHTS', right: 'ACCESS', confidential: false });
   const set = (patch: Partial<OpenCaseRequest>) => {
     draft.value = { ...draft.value, ...patch };
   };
