@@ -117,8 +117,9 @@ func TestSignUp_InterruptedLeavesCompleteAccount(t *testing.T) {
 
 	fx.stops = "Logins.SignInDevice"
 	fx.app().refused(signUp(gardener), entity.Unknown)
-	fx.advance(183 * day) // Nobody comes back, so it ends like any idle account, after two weeks' notice.
-	fx.advance(14 * day)
+	for _, days := range []time.Duration{153, 23, 6, 1} { // Nobody comes back, so it ends like any idle account, after three warnings.
+		fx.advance(days * day)
+	}
 	if !fx.app().finish(signUp(&pb.Proof{Name: "gardener", Answer: "any other one"})).Created {
 		t.Error("the account is not new")
 	}
