@@ -4,11 +4,15 @@ import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout } from 'node:timers/promises';
 import { browserTest } from './browser-test.mjs';
 import { missingProgram } from './engines.mjs';
 import { Newcomer } from './newcomer.mjs';
 import { sampleImage } from './samples.mjs';
 import { Server } from './server.mjs';
+
+/** WebKit's driver sometimes never returns a screenshot. In ms. */
+const screenshotTimeout = 10_000;
 
 const secretChat = '.dialogs a:has(.lock.secret)';
 
@@ -94,7 +98,8 @@ for (const [engine, profile] of runs)
     } catch (error) {
       for (const person of people) {
         const image = join(tmpdir(), `kith-web-${engine}-${profile}-${person.name}.png`);
-        await person.window.screenshot(image).catch(() => {}); // The text below is left.
+        const screenshot = person.window.screenshot(image).catch(() => {}); // The text below is left.
+        await Promise.race([screenshot, setTimeout(screenshotTimeout)]);
         t.diagnostic(`${person.name} sees (${image}):\n${await person.text()}\n${person.proxy.errors.join('\n')}`);
       }
       throw error;

@@ -32,8 +32,6 @@ const link = await dana
 await press(dana, 'Close');
 
 const eli = await signUp(link, 'Eli');
-await eli.getByRole('heading', { name: 'Dana' }).last().waitFor();
-await press(eli, /^(Message|Send message request)/);
 await eli.getByRole('textbox', { name: 'Message' }).fill('Found you');
 await press(eli, /^Send$/);
 await dana.getByText('Found you').waitFor();
