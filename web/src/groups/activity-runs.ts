@@ -12,6 +12,7 @@ export type ActivityLine = GroupActivity & { users: string[] };
 export function mergeActivity(items: readonly GroupActivity[]): ActivityLine[] {
   const lines: ActivityLine[] = [];
   for (const item of items) {
+    if (!item.kind) continue; // The server has redacted it.
     const own = item.kind === 'JOINED' || item.kind === 'LEFT';
     const users = own ? [item.by ?? ''] : [...(item.user_ids ?? [])];
     const last = lines.at(-1);
