@@ -16,6 +16,7 @@ func (n *Node) botService() service {
 				Requests: n.requests, Now: monotonicNow, Log: n.Log, Metrics: n.Metrics, PublicURL: n.PublicURL,
 				LongPolls:     func() httpapi.LongPollBudget { return n.Socket },
 				SendsWebhooks: n.sendsWebhooks,
+				RecordUse:     func(user entity.Caller) { n.hub.Activity.Record(user) },
 			})
 			return err
 		},

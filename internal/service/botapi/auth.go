@@ -97,9 +97,7 @@ func (s *Service) authenticate(x *httpapi.Exchange) (*request, error) {
 	if !active {
 		return nil, errUnauthorized
 	}
-	if b.OwnerId != "" { // Deleting an inactive owner would also delete the bot.
-		x.RecordUse(entity.UserCaller(b.caller.Tenant, b.OwnerId, ""))
-	}
+	s.recordOwnerUse(b)
 	r := s.newRequest(s.ctx, b)
 	r.x = x
 	return r, r.takeRequest()
@@ -169,4 +167,11 @@ func parseToken(escaped string) (key tokenKey, ok bool) {
 	}
 	ref := entity.Ref{Tenant: entity.Tenant(binary.BigEndian.Uint32(tenant)), Kind: pb.Kind_USER, ID: number}
 	return tokenKey{ref, sha256.Sum256([]byte(secret))}, true
+}
+
+// recordOwnerUse counts a bot's work as its owner's, because deleting an inactive owner would also delete the bot.
+func (s *Service) recordOwnerUse(b *bot) {
+	if b.OwnerId != "" {
+		s.RecordUse(entity.UserCaller(b.caller.Tenant, b.OwnerId, ""))
+	}
 }

@@ -44,6 +44,7 @@ type Deps struct {
 	PublicURL     func(tenant string) string    // returns the base of a tenant's links
 	LongPolls     func() httpapi.LongPollBudget // called only while requests are served
 	SendsWebhooks func(bot entity.Ref) bool     // whether this node currently delivers a bot's webhooks; must not block
+	RecordUse     func(user entity.Caller)      // postpones an account's deletion for inactivity; must not block
 }
 
 // Service serves the Bot API and issues bot tokens. It is safe for concurrent use.

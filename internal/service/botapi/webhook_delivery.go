@@ -47,6 +47,7 @@ func (r *request) deliver(ctx context.Context, webhook *pb.BotWebhook, u *Update
 		return errors.Join(err, r.recordWebhookFailure(err))
 	}
 	r.metrics.webhookAttempts.WithLabelValues("delivered").Inc()
+	r.recordOwnerUse(r.bot)
 	if reply.err != nil {
 		_ = r.recordWebhookFailure(reply.err) // The status has confirmed the update, so it must not be sent again.
 	}
