@@ -21,7 +21,7 @@ import {
   showsLinkCode,
   twoUsers,
 } from './encryption-actions.mjs';
-import { useEncryption } from './encryption-fixture.mjs';
+import { engine, useEncryption } from './encryption-fixture.mjs';
 import { until } from './fixture.mjs';
 import { sampleAudio, sampleImage, sampleVideo } from './samples.mjs';
 
@@ -241,3 +241,20 @@ browserTest('encryption screens: a secret chat opens at once, and says what it i
   await bob.call('Directs.Accept', { conversation_id });
   await bobs.row('for your eyes only').waitFor();
 });
+
+browserTest(
+  'encryption screens: a secret chat from a changed identity asks the recipient to accept it',
+  async (fixture) => {
+    const [ann, bob] = await twoUsers(fixture);
+    await fixture.direct(ann, bob);
+    await engine(bob, 'safety', ann.id); // Pins her identity.
+    await engine(ann, 'resetIdentity');
+    await ann.opens('Bob');
+    await choosesInChatMenu(ann, 'Start secret chat');
+    await ann.page.getByText('Waiting for Bob to join').waitFor();
+    await ann.writes('new keys');
+    await bob.row(/Secret chat.*unread/).click();
+    await button(bob.page, 'Accept').click();
+    await bob.sees('new keys');
+  },
+);

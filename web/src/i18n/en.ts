@@ -360,7 +360,7 @@ export const en = {
   signOutUnheard:
     'You’re offline, so this device will stay in your device list and anything you’re sharing will stay visible.',
   signOutEncrypted:
-    'Your data will be removed from this device, including encrypted messages. Other chats stay on the server. To use encryption after you sign in again, you’ll need your recovery key or another linked device.',
+    'Your data will be removed from this device, including encrypted messages. Other chats stay on the server. To use encryption after you sign in again, you’ll need your recovery key or another linked device. Otherwise, you get new keys, and your contacts see that your safety number has changed.',
   encryptGroup: 'End-to-end encryption',
   encryptGroupSays:
     'Up to 100 members. New members can’t see earlier messages. The name and photo aren’t encrypted. You can’t change this later.',

@@ -20,7 +20,7 @@ export const en = {
     'The server can’t read this chat, so polls, pins, forwarding, scheduling, link previews, translation and assistants don’t work here. Files can be downloaded for 30 days.',
   openOrdinaryChat: 'Open ordinary chat',
   waits: {
-    pending: (name: string) => `Waiting for ${name} to come online. Your messages will be sent when they do.`,
+    pending: (name: string) => `Waiting for ${name} to join. Your messages will be sent when they do.`,
     needs_request: (name: string) =>
       `${name} hasn’t received this invitation. Send them an ordinary message first. This chat starts when they accept or reply.`,
     no_device: (name: string) =>

@@ -12,7 +12,7 @@ export const zh: Strings = {
     '服务器无法读取此聊天，因此不支持投票、置顶消息、转发、定时发送、链接预览、翻译和助手。文件可在 30 天内下载。',
   openOrdinaryChat: '打开普通聊天',
   waits: {
-    pending: (name) => `正在等待${name}上线。对方上线后，你的消息就会发出。`,
+    pending: (name) => `正在等待${name}加入。对方加入后，你的消息就会发出。`,
     needs_request: (name) => `${name}尚未收到此邀请。请先发送一条普通消息。对方接受或回复后，此聊天就会开始。`,
     no_device: (name) => `${name}目前没有已设置加密的设备。对方设置后，你的消息就会发出。`,
     mailbox_full: (name) => `${name}暂时无法接收更多消息。你的消息将稍后发出。`,

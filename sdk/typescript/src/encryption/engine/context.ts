@@ -57,6 +57,8 @@ export interface Secret {
   since: number;
   /** The user has removed the chat. It is kept until the other device acknowledges that. */
   removed?: boolean;
+  /** The chat is listed although it is still `accepting`. */
+  revealed?: boolean;
   device?: Device;
   pass?: string;
   /** The last outgoing `n` that was queued, sent and acknowledged, and the last incoming one. */

@@ -89,7 +89,7 @@ export async function evidence(ctx: Context, chat: Chat, seq: number): Promise<E
 
 /** chatState returns undefined for a secret chat that the user must not see. */
 export async function chatState(ctx: Context, chat: Chat): Promise<ChatState | undefined> {
-  if (chat.secret?.removed || chat.secret?.state === 'accepting') return undefined;
+  if (chat.secret?.removed || (chat.secret?.state === 'accepting' && !chat.secret.revealed)) return undefined;
   const [last] = await toEvents(ctx, chat, await take(ctx, chat, { reverse: true }, 1));
   const state = { id: chat.id, peer: chat.peer, block: ctx.blockOf(chat), draft: chat.draft, last };
   return isSecretChat(chat) ? { ...state, timer: chat.secret.timer, dialog: await dialogOf(ctx, chat) } : state;

@@ -94,9 +94,18 @@ async function deliver(ctx: Context, olm: Olm, chat: SecretChat) {
   if (!ctx.chats.has(chat.id)) return;
   if (secret.state !== 'open' && Date.now() - secret.since > answerTimeout) return endChat(ctx, chat);
   if (secret.removed && (!secret.device || secret.acked === secret.queued)) return endChat(ctx, chat);
-  if (ctx.peers.get(chat.peer)?.changed) return; // Accepting the identity schedules this again.
+  if (ctx.peers.get(chat.peer)?.changed) return revealInvitation(ctx, chat); // Accepting the identity schedules this again.
   if (secret.state === 'inviting') await invite(ctx, olm, chat);
   else if (secret.device) await sendQueued(ctx, olm, chat, secret.device);
+}
+
+/** revealInvitation lists an invitation from a changed identity, because it waits until the user accepts that. */
+function revealInvitation(ctx: Context, chat: SecretChat) {
+  const { secret } = chat;
+  if (secret.state !== 'accepting' || secret.revealed) return;
+  secret.revealed = true;
+  secret.settings = { ...secret.settings, unread_mark: true };
+  ctx.saveChat(chat);
 }
 
 const passFor = async (ctx: Context, olm: Olm, user_id: string) =>
