@@ -106,6 +106,11 @@ browserTest('typing goes to the open chat, and Back closes a sheet without leavi
   await sheet.waitFor({ state: 'detached' });
   await ann.sees('Where?');
 
+  await page.getByRole('button', { name: 'Add', exact: true }).click();
+  await page.getByRole('menu').waitFor();
+  await page.evaluate(() => history.back());
+  await page.getByRole('menu').waitFor({ state: 'detached' });
+
   // A sheet that was closed in another way does not need a Back of its own.
   await ann.chooses('Forward', 'Where?');
   await sheet.getByRole('button', { name: 'Close' }).click();

@@ -27,7 +27,8 @@ export function literalLength(text: string, at: number): number {
   // The next backtick opens something else, as in the quotations `a' and `b'.
   if (/\S/.test(text[at + fence.length]!) && /\s/.test(text[close - 1]!) && continuesWord(text[end]))
     return fence.length;
-  const isShell = shellPrefix.test(before(text, at)) || shellSuffix.test(after(text, end));
+  const endsString = /["”]/.test(text[end] ?? '') && /(^|[\s=])["“][^"”\n]*$/.test(before(text, at));
+  const isShell = shellPrefix.test(before(text, at)) || shellSuffix.test(after(text, end)) || endsString;
   if (fence.length > 1 || !isShell) return 0;
   return end - at + /^(?:[^\s`]+`[^`]+`(?=\W|$))*/.exec(text.slice(end))![0].length; // The name can go on: /a/`b`/`c`.
 }
@@ -46,7 +47,7 @@ export function isAccidental(text: string, from: number, to: number): boolean {
   const inner = text.slice(from + 1, to - 1);
   const isEmoticon =
     !word.test(inner) && /^(?![*_~|`].*[*_~|`]$)[\p{P}\p{S}\p{Lm}](.*[\p{P}\p{S}\p{Lm}])?$/u.test(inner);
-  const fillsQuotes = /["']/.test(text[from - 1] ?? '') && text[to] === text[from - 1];
+  const fillsQuotes = /^(""|''|“”|‘’|„“|«»)$/.test(`${text[from - 1]}${text[to]}`);
   const hasExtension = text[from] === '*' && /^\S+$/.test(inner) && /^\.[a-z\d*]/.test(after(text, to));
   // Asterisks on different lines are corrections or footnotes.
   return inner.includes('\n') || /^\p{P}+$/u.test(inner) || isEmoticon || fillsQuotes || hasExtension;

@@ -66,6 +66,8 @@ describe('parseMarkdown', () => {
     '*.go src/**/a/** count(*) or count(*) "*" or "*"',
     'don`t and can`t',
     'find . -name "*log*"',
+    'find . -iname “*log*”',
+    'echo "today is `date`"',
     `dpkg -l '*apache*'; locate "*error log*" "*ubuntu*logo*.svg"; ls *log*.txt`,
     'apt install linux-headers-`uname -r`',
     'ls /lib/modules/`uname -r`/build a_`date +%F`.tgz b.`id -u` /a/`b`/`c`',

@@ -4,6 +4,7 @@
 import { effect, untracked } from '@preact/signals';
 import type { Message } from '@kith/sdk/log';
 import { authorOf, titleOf } from '../dialogs/list.tsx';
+import { isSecret } from '../encryption/state.ts';
 import { previewText } from '../messages/preview.ts';
 import { navigate, route, toChat } from '../route.ts';
 import { hasPosts, type Dialog } from '../store/dialog.ts';
@@ -16,7 +17,7 @@ import { notificationsEnabled, soundEnabled } from './preferences.ts';
 import { strings } from './strings.ts';
 import type { PushPayload } from './types.ts';
 
-/** Older messages are not announced, such as those that a laptop fetches when it wakes up. In ms. */
+/** Messages are not announced if they predate the page, or are older than this, as after a laptop wakes up. In ms. */
 const maxAge = 2 * 60_000;
 
 /**
@@ -58,8 +59,8 @@ function noticeNewMessage(dialog: Dialog) {
   const before = seen.get(conversation);
   seen.set(conversation, { seq: Math.max(last?.seq ?? 0, before?.seq ?? 0), mentions });
   if (!last || last.by === me.value || last.seq <= (before?.seq ?? 0)) return;
-  const sentAt = conversation < 0 ? last.at + serverNow() - Date.now() : last.at; // Secret chats use the device's clock.
-  if (serverNow() - sentAt > Math.min(maxAge, performance.now())) return; // It is old, or predates the page.
+  const isOld = serverNow() - last.at > Math.min(maxAge, performance.now());
+  if (isOld && !(before && isSecret(conversation))) return; // A secret message has the sender's time, which may be wrong.
   const touched = navigator.userActivation?.hasBeenActive;
   const delay = document.hasFocus() ? delays.focused : touched ? delays.touched : delays.untouched;
   const mentioned = mentions > (before?.mentions ?? 0);

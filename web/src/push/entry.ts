@@ -4,6 +4,7 @@ import { effect, signal } from '@preact/signals';
 import { call, connected } from '../api/socket.ts';
 import { session } from '../api/session.ts';
 import { navigate } from '../route.ts';
+import { notificationsEnabled, offerAnswered } from './preferences.ts';
 
 /**
  * Storage key for the account that owns the push subscription. Tabs can use different accounts, but a
@@ -34,6 +35,8 @@ export function setPushEnabled(on: boolean) {
  * notifications.
  */
 export async function stopPush() {
+  notificationsEnabled.value = false;
+  offerAnswered.value = false;
   if (pushEnabled.value) await import('./device.ts').then((m) => m.unsubscribe()).catch(() => {}); // The server also deletes the token on sign-out.
 }
 

@@ -62,6 +62,8 @@ export function openMenu(
   };
 }
 
+export const isMenuOpen = () => Boolean(opened.value);
+
 export const closeMenu = () => {
   opened.value = undefined;
 };

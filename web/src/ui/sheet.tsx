@@ -6,7 +6,7 @@ import { useLayoutEffect, useRef } from 'preact/hooks';
 import { hasInteracted } from './clickjacking.ts';
 import { t } from '../i18n/index.ts';
 import { Icon } from './icons.tsx';
-import { Menu } from './menu.tsx';
+import { closeMenu, isMenuOpen, Menu } from './menu.tsx';
 
 const opened = signal<ComponentType | undefined>(undefined);
 
@@ -35,14 +35,15 @@ export const closeSheet = () => {
 };
 
 /**
- * closeSheetOnBack adds a history entry for an open sheet, so that Back closes the sheet and stays on the page.
+ * closeSheetOnBack adds a history entry for an open sheet or menu, so that Back closes it and stays on the page.
  * Closing a sheet in another way leaves its entry, because removing it would race with navigation. Back skips it.
  */
 export function closeSheetOnBack() {
   const isSheetEntry = () => Boolean(history.state?.sheet);
   let sheetUrl = isSheetEntry() ? location.href : undefined; // Set while a sheet's entry is the current one.
+  const isCovered = () => Boolean(opened.value) || isMenuOpen();
   const addEntry = () => {
-    if (!opened.value || isSheetEntry()) return;
+    if (!isCovered() || isSheetEntry()) return;
     history.pushState({ sheet: true }, '');
     sheetUrl = location.href;
   };
@@ -50,9 +51,10 @@ export function closeSheetOnBack() {
   addEventListener('popstate', (event) => {
     const leftSheetEntry = !isSheetEntry() && location.href === sheetUrl;
     sheetUrl = isSheetEntry() ? location.href : undefined;
-    if (leftSheetEntry && !opened.value) history.back();
+    if (leftSheetEntry && !isCovered()) history.back();
+    else if (leftSheetEntry && isMenuOpen()) closeMenu();
     else if (leftSheetEntry || event.state?.sheet) closeSheet();
-    else addEntry(); // The page behind the sheet has changed.
+    else if (opened.value) addEntry(); // The page behind the sheet has changed.
   });
 }
 
