@@ -85,6 +85,7 @@ func tenants() map[string]*policy.Policy {
 	policy.KeyOf("backend_reads_messages").Set(all["east"], true)
 	policy.KeyOf("encounters").Set(all["east"], true)
 	policy.KeyOf("security_emails").Set(all["east"], true)
+	policy.KeyOf("member_directory").Set(all["east"], true)
 	policy.KeyOf("spam_auto_limit").Set(all["east"], true)
 	policy.KeyOf("tenant_groups").Set(all["west"], 1000) // Exercises reservations, and is never reached.
 	policy.KeyOf("checked").Set(all["west"], true)

@@ -83,10 +83,11 @@ func TestSimulation_CoversAllTablesAndMethods(t *testing.T) {
 	skipIfShort(t)
 	t.Parallel()
 	const maxSeeds = 1500
-	// No simulated tell fails permanently, the journal is empty at the end, and there is no operator.
+	// No simulated tell fails permanently, the journal is empty at the end, and there is no operator. Random calls
+	// cannot guess the token of a personal link.
 	exempt := []string{
 		"DeadLetter", "Journal", "ClusterState", "OperatorExport", "ServerKey",
-		"StoredTenant", "TenantByName", "TenantByApp", "TenantByVersion", "TenantCounts",
+		"StoredTenant", "TenantByName", "TenantByApp", "TenantByVersion", "TenantCounts", "PersonalLinks.Resolve",
 	}
 	reg := newServer(t).Registry
 	want := without(slices.Concat(reg.Tables(), publicMethods(reg)), exempt)
