@@ -166,7 +166,6 @@ browserTest('what is scheduled without a network is listed, and can be taken bac
   const { ann } = await fixture.chat();
   await ann.installWorker();
   await ann.page.reload();
-  await ann.begins('happy birthday');
   ann.link.cut();
   await ann.page.getByText('You’re offline.').waitFor();
   await ann.page.getByRole('button', { name: 'Send' }).click({ button: 'right' });
@@ -219,13 +218,14 @@ browserTest('a text whose time has passed before it could be scheduled becomes a
   await until('happy birthday', async () => (await ann.dialog(talk)).settings?.draft?.text);
 });
 
-browserTest('a menu that cannot be loaded says so', async (fixture) => {
+browserTest('a sheet that cannot be loaded says so', async (fixture) => {
   const [ann, bob] = [await fixture.person('Ann', { serviceWorkers: 'block' }), await fixture.apiUser('Bob')];
   await fixture.direct(ann, bob);
   await ann.opens('Bob');
   await ann.begins('happy birthday');
   ann.link.cut();
   await ann.page.getByText('You’re offline.').waitFor();
-  await ann.page.getByRole('button', { name: 'Send' }).click({ button: 'right' });
+  await ann.page.getByRole('button', { name: 'Add', exact: true }).click();
+  await ann.page.getByRole('menuitem', { name: 'Location' }).click();
   await ann.page.getByRole('alert').getByText('Check your connection').waitFor();
 });

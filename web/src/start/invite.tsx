@@ -15,14 +15,7 @@ import { PersonAvatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { strings } from './strings.ts';
 
-/** The link that has just opened a chat. Its history entry remains if a sheet was open, and Back must skip it. */
-let usedLink = '';
-
 export function InviteScreen({ link }: { link: string }) {
-  useEffect(() => {
-    if (link === usedLink) location.replace('#/');
-    usedLink = '';
-  }, []);
   const owner = useSignal<ResolvePersonalLinkResponse | undefined>(undefined);
   const invalid = useSignal(false);
   useEffect(() => {
@@ -73,9 +66,7 @@ function Invitation({ link, inviter }: { link: string; inviter: string }) {
   }, [hasName]);
   const listed = dialogs.value.has(opened.value);
   useEffect(() => {
-    if (!listed) return;
-    usedLink = history.state?.sheet ? link : '';
-    location.replace(toChat(opened.value));
+    if (listed) location.replace(toChat(opened.value));
   }, [listed]);
   const name = nameOf(person(inviter));
   return (
