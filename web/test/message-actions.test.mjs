@@ -166,6 +166,7 @@ browserTest('what is scheduled without a network is listed, and can be taken bac
   const { ann } = await fixture.chat();
   await ann.installWorker();
   await ann.page.reload();
+  await ann.begins('happy birthday');
   ann.link.cut();
   await ann.page.getByText('You’re offline.').waitFor();
   await ann.page.getByRole('button', { name: 'Send' }).click({ button: 'right' });
@@ -222,7 +223,6 @@ browserTest('a sheet that cannot be loaded says so', async (fixture) => {
   const [ann, bob] = [await fixture.person('Ann', { serviceWorkers: 'block' }), await fixture.apiUser('Bob')];
   await fixture.direct(ann, bob);
   await ann.opens('Bob');
-  await ann.begins('happy birthday');
   ann.link.cut();
   await ann.page.getByText('You’re offline.').waitFor();
   await ann.page.getByRole('button', { name: 'Add', exact: true }).click();
