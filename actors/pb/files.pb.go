@@ -70,7 +70,7 @@ func (x FileMetadata_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use FileMetadata_Kind.Descriptor instead.
 func (FileMetadata_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{75, 0}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{76, 0}
 }
 
 type OwnFile_State int32
@@ -122,7 +122,7 @@ func (x OwnFile_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use OwnFile_State.Descriptor instead.
 func (OwnFile_State) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{76, 0}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{77, 0}
 }
 
 type BeginFileRequest struct {
@@ -327,6 +327,58 @@ func (x *BeginFileResponse) GetUntil() int64 {
 	return 0
 }
 
+type BeginAttachmentResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Ref           string                 `protobuf:"bytes,1,opt,name=ref,proto3" json:"ref,omitempty"`
+	Until         int64                  `protobuf:"varint,2,opt,name=until,proto3" json:"until,omitempty"` // The deadline for completing the upload and using the file, in Unix milliseconds.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BeginAttachmentResponse) Reset() {
+	*x = BeginAttachmentResponse{}
+	mi := &file_actors_feature_files_files_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BeginAttachmentResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BeginAttachmentResponse) ProtoMessage() {}
+
+func (x *BeginAttachmentResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_files_files_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BeginAttachmentResponse.ProtoReflect.Descriptor instead.
+func (*BeginAttachmentResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *BeginAttachmentResponse) GetRef() string {
+	if x != nil {
+		return x.Ref
+	}
+	return ""
+}
+
+func (x *BeginAttachmentResponse) GetUntil() int64 {
+	if x != nil {
+		return x.Until
+	}
+	return 0
+}
+
 type ListFilesRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Cursor        string                 `protobuf:"bytes,1,opt,name=cursor,proto3" json:"cursor,omitempty"`
@@ -337,7 +389,7 @@ type ListFilesRequest struct {
 
 func (x *ListFilesRequest) Reset() {
 	*x = ListFilesRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[3]
+	mi := &file_actors_feature_files_files_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -349,7 +401,7 @@ func (x *ListFilesRequest) String() string {
 func (*ListFilesRequest) ProtoMessage() {}
 
 func (x *ListFilesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[3]
+	mi := &file_actors_feature_files_files_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -362,7 +414,7 @@ func (x *ListFilesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFilesRequest.ProtoReflect.Descriptor instead.
 func (*ListFilesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{3}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *ListFilesRequest) GetCursor() string {
@@ -393,7 +445,7 @@ type ListFilesResponse struct {
 
 func (x *ListFilesResponse) Reset() {
 	*x = ListFilesResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[4]
+	mi := &file_actors_feature_files_files_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -405,7 +457,7 @@ func (x *ListFilesResponse) String() string {
 func (*ListFilesResponse) ProtoMessage() {}
 
 func (x *ListFilesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[4]
+	mi := &file_actors_feature_files_files_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -418,7 +470,7 @@ func (x *ListFilesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFilesResponse.ProtoReflect.Descriptor instead.
 func (*ListFilesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ListFilesResponse) GetFiles() []*FileItem {
@@ -471,7 +523,7 @@ type FileItem struct {
 
 func (x *FileItem) Reset() {
 	*x = FileItem{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[5]
+	mi := &file_actors_feature_files_files_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -483,7 +535,7 @@ func (x *FileItem) String() string {
 func (*FileItem) ProtoMessage() {}
 
 func (x *FileItem) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[5]
+	mi := &file_actors_feature_files_files_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -496,7 +548,7 @@ func (x *FileItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileItem.ProtoReflect.Descriptor instead.
 func (*FileItem) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *FileItem) GetRef() string {
@@ -558,7 +610,7 @@ type DeleteFileRequest struct {
 
 func (x *DeleteFileRequest) Reset() {
 	*x = DeleteFileRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[6]
+	mi := &file_actors_feature_files_files_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -570,7 +622,7 @@ func (x *DeleteFileRequest) String() string {
 func (*DeleteFileRequest) ProtoMessage() {}
 
 func (x *DeleteFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[6]
+	mi := &file_actors_feature_files_files_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -583,7 +635,7 @@ func (x *DeleteFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteFileRequest.ProtoReflect.Descriptor instead.
 func (*DeleteFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *DeleteFileRequest) GetRequestId() string {
@@ -608,7 +660,7 @@ type DeleteFileResponse struct {
 
 func (x *DeleteFileResponse) Reset() {
 	*x = DeleteFileResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[7]
+	mi := &file_actors_feature_files_files_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -620,7 +672,7 @@ func (x *DeleteFileResponse) String() string {
 func (*DeleteFileResponse) ProtoMessage() {}
 
 func (x *DeleteFileResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[7]
+	mi := &file_actors_feature_files_files_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -633,7 +685,7 @@ func (x *DeleteFileResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteFileResponse.ProtoReflect.Descriptor instead.
 func (*DeleteFileResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{8}
 }
 
 // A FilePlace identifies a file and the context that gives the caller access to it. Along with `ref`, set:
@@ -657,7 +709,7 @@ type FilePlace struct {
 
 func (x *FilePlace) Reset() {
 	*x = FilePlace{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[8]
+	mi := &file_actors_feature_files_files_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -669,7 +721,7 @@ func (x *FilePlace) String() string {
 func (*FilePlace) ProtoMessage() {}
 
 func (x *FilePlace) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[8]
+	mi := &file_actors_feature_files_files_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -682,7 +734,7 @@ func (x *FilePlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FilePlace.ProtoReflect.Descriptor instead.
 func (*FilePlace) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *FilePlace) GetRef() string {
@@ -736,7 +788,7 @@ type LinkFileRequest struct {
 
 func (x *LinkFileRequest) Reset() {
 	*x = LinkFileRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[9]
+	mi := &file_actors_feature_files_files_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -748,7 +800,7 @@ func (x *LinkFileRequest) String() string {
 func (*LinkFileRequest) ProtoMessage() {}
 
 func (x *LinkFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[9]
+	mi := &file_actors_feature_files_files_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -761,7 +813,7 @@ func (x *LinkFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkFileRequest.ProtoReflect.Descriptor instead.
 func (*LinkFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *LinkFileRequest) GetFile() *FilePlace {
@@ -780,7 +832,7 @@ type LinkFileResponse struct {
 
 func (x *LinkFileResponse) Reset() {
 	*x = LinkFileResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[10]
+	mi := &file_actors_feature_files_files_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -792,7 +844,7 @@ func (x *LinkFileResponse) String() string {
 func (*LinkFileResponse) ProtoMessage() {}
 
 func (x *LinkFileResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[10]
+	mi := &file_actors_feature_files_files_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -805,7 +857,7 @@ func (x *LinkFileResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkFileResponse.ProtoReflect.Descriptor instead.
 func (*LinkFileResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *LinkFileResponse) GetPath() string {
@@ -827,7 +879,7 @@ type SharedFilesRequest struct {
 
 func (x *SharedFilesRequest) Reset() {
 	*x = SharedFilesRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[11]
+	mi := &file_actors_feature_files_files_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -839,7 +891,7 @@ func (x *SharedFilesRequest) String() string {
 func (*SharedFilesRequest) ProtoMessage() {}
 
 func (x *SharedFilesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[11]
+	mi := &file_actors_feature_files_files_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -852,7 +904,7 @@ func (x *SharedFilesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharedFilesRequest.ProtoReflect.Descriptor instead.
 func (*SharedFilesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *SharedFilesRequest) GetConversationId() uint64 {
@@ -886,7 +938,7 @@ type SharedFilesResponse struct {
 
 func (x *SharedFilesResponse) Reset() {
 	*x = SharedFilesResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[12]
+	mi := &file_actors_feature_files_files_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -898,7 +950,7 @@ func (x *SharedFilesResponse) String() string {
 func (*SharedFilesResponse) ProtoMessage() {}
 
 func (x *SharedFilesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[12]
+	mi := &file_actors_feature_files_files_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -911,7 +963,7 @@ func (x *SharedFilesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharedFilesResponse.ProtoReflect.Descriptor instead.
 func (*SharedFilesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *SharedFilesResponse) GetEvents() []*Event {
@@ -939,7 +991,7 @@ type OpenOnceRequest struct {
 
 func (x *OpenOnceRequest) Reset() {
 	*x = OpenOnceRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[13]
+	mi := &file_actors_feature_files_files_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -951,7 +1003,7 @@ func (x *OpenOnceRequest) String() string {
 func (*OpenOnceRequest) ProtoMessage() {}
 
 func (x *OpenOnceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[13]
+	mi := &file_actors_feature_files_files_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -964,7 +1016,7 @@ func (x *OpenOnceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenOnceRequest.ProtoReflect.Descriptor instead.
 func (*OpenOnceRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *OpenOnceRequest) GetConversationId() uint64 {
@@ -997,7 +1049,7 @@ type OpenOnceResponse struct {
 
 func (x *OpenOnceResponse) Reset() {
 	*x = OpenOnceResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[14]
+	mi := &file_actors_feature_files_files_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1009,7 +1061,7 @@ func (x *OpenOnceResponse) String() string {
 func (*OpenOnceResponse) ProtoMessage() {}
 
 func (x *OpenOnceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[14]
+	mi := &file_actors_feature_files_files_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1022,7 +1074,7 @@ func (x *OpenOnceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenOnceResponse.ProtoReflect.Descriptor instead.
 func (*OpenOnceResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *OpenOnceResponse) GetSeconds() uint32 {
@@ -1042,7 +1094,7 @@ type OpenableRequest struct {
 
 func (x *OpenableRequest) Reset() {
 	*x = OpenableRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[15]
+	mi := &file_actors_feature_files_files_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1054,7 +1106,7 @@ func (x *OpenableRequest) String() string {
 func (*OpenableRequest) ProtoMessage() {}
 
 func (x *OpenableRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[15]
+	mi := &file_actors_feature_files_files_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1067,7 +1119,7 @@ func (x *OpenableRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenableRequest.ProtoReflect.Descriptor instead.
 func (*OpenableRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *OpenableRequest) GetConversationId() uint64 {
@@ -1093,7 +1145,7 @@ type OpenableResponse struct {
 
 func (x *OpenableResponse) Reset() {
 	*x = OpenableResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[16]
+	mi := &file_actors_feature_files_files_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1105,7 +1157,7 @@ func (x *OpenableResponse) String() string {
 func (*OpenableResponse) ProtoMessage() {}
 
 func (x *OpenableResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[16]
+	mi := &file_actors_feature_files_files_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1118,7 +1170,7 @@ func (x *OpenableResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenableResponse.ProtoReflect.Descriptor instead.
 func (*OpenableResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *OpenableResponse) GetYes() bool {
@@ -1137,7 +1189,7 @@ type UploadRequest struct {
 
 func (x *UploadRequest) Reset() {
 	*x = UploadRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[17]
+	mi := &file_actors_feature_files_files_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1149,7 +1201,7 @@ func (x *UploadRequest) String() string {
 func (*UploadRequest) ProtoMessage() {}
 
 func (x *UploadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[17]
+	mi := &file_actors_feature_files_files_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1162,7 +1214,7 @@ func (x *UploadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UploadRequest.ProtoReflect.Descriptor instead.
 func (*UploadRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *UploadRequest) GetRef() string {
@@ -1182,7 +1234,7 @@ type UploadResponse struct {
 
 func (x *UploadResponse) Reset() {
 	*x = UploadResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[18]
+	mi := &file_actors_feature_files_files_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1194,7 +1246,7 @@ func (x *UploadResponse) String() string {
 func (*UploadResponse) ProtoMessage() {}
 
 func (x *UploadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[18]
+	mi := &file_actors_feature_files_files_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1207,7 +1259,7 @@ func (x *UploadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UploadResponse.ProtoReflect.Descriptor instead.
 func (*UploadResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *UploadResponse) GetFile() *OwnFile {
@@ -1238,7 +1290,7 @@ type FileProgressRequest struct {
 
 func (x *FileProgressRequest) Reset() {
 	*x = FileProgressRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[19]
+	mi := &file_actors_feature_files_files_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1250,7 +1302,7 @@ func (x *FileProgressRequest) String() string {
 func (*FileProgressRequest) ProtoMessage() {}
 
 func (x *FileProgressRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[19]
+	mi := &file_actors_feature_files_files_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1263,7 +1315,7 @@ func (x *FileProgressRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileProgressRequest.ProtoReflect.Descriptor instead.
 func (*FileProgressRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *FileProgressRequest) GetRef() string {
@@ -1302,7 +1354,7 @@ type FileProgressResponse struct {
 
 func (x *FileProgressResponse) Reset() {
 	*x = FileProgressResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[20]
+	mi := &file_actors_feature_files_files_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1314,7 +1366,7 @@ func (x *FileProgressResponse) String() string {
 func (*FileProgressResponse) ProtoMessage() {}
 
 func (x *FileProgressResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[20]
+	mi := &file_actors_feature_files_files_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1327,7 +1379,7 @@ func (x *FileProgressResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileProgressResponse.ProtoReflect.Descriptor instead.
 func (*FileProgressResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{21}
 }
 
 type FinishFileRequest struct {
@@ -1341,7 +1393,7 @@ type FinishFileRequest struct {
 
 func (x *FinishFileRequest) Reset() {
 	*x = FinishFileRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[21]
+	mi := &file_actors_feature_files_files_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1353,7 +1405,7 @@ func (x *FinishFileRequest) String() string {
 func (*FinishFileRequest) ProtoMessage() {}
 
 func (x *FinishFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[21]
+	mi := &file_actors_feature_files_files_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1366,7 +1418,7 @@ func (x *FinishFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishFileRequest.ProtoReflect.Descriptor instead.
 func (*FinishFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *FinishFileRequest) GetRef() string {
@@ -1398,7 +1450,7 @@ type FinishFileResponse struct {
 
 func (x *FinishFileResponse) Reset() {
 	*x = FinishFileResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[22]
+	mi := &file_actors_feature_files_files_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1410,7 +1462,7 @@ func (x *FinishFileResponse) String() string {
 func (*FinishFileResponse) ProtoMessage() {}
 
 func (x *FinishFileResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[22]
+	mi := &file_actors_feature_files_files_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1423,7 +1475,7 @@ func (x *FinishFileResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishFileResponse.ProtoReflect.Descriptor instead.
 func (*FinishFileResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{23}
 }
 
 type UnscannedRequest struct {
@@ -1435,7 +1487,7 @@ type UnscannedRequest struct {
 
 func (x *UnscannedRequest) Reset() {
 	*x = UnscannedRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[23]
+	mi := &file_actors_feature_files_files_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1447,7 +1499,7 @@ func (x *UnscannedRequest) String() string {
 func (*UnscannedRequest) ProtoMessage() {}
 
 func (x *UnscannedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[23]
+	mi := &file_actors_feature_files_files_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1460,7 +1512,7 @@ func (x *UnscannedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnscannedRequest.ProtoReflect.Descriptor instead.
 func (*UnscannedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *UnscannedRequest) GetSeq() uint64 {
@@ -1480,7 +1532,7 @@ type UnscannedResponse struct {
 
 func (x *UnscannedResponse) Reset() {
 	*x = UnscannedResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[24]
+	mi := &file_actors_feature_files_files_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1492,7 +1544,7 @@ func (x *UnscannedResponse) String() string {
 func (*UnscannedResponse) ProtoMessage() {}
 
 func (x *UnscannedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[24]
+	mi := &file_actors_feature_files_files_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1505,7 +1557,7 @@ func (x *UnscannedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnscannedResponse.ProtoReflect.Descriptor instead.
 func (*UnscannedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *UnscannedResponse) GetUserId() string {
@@ -1533,7 +1585,7 @@ type RecordScanRequest struct {
 
 func (x *RecordScanRequest) Reset() {
 	*x = RecordScanRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[25]
+	mi := &file_actors_feature_files_files_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1545,7 +1597,7 @@ func (x *RecordScanRequest) String() string {
 func (*RecordScanRequest) ProtoMessage() {}
 
 func (x *RecordScanRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[25]
+	mi := &file_actors_feature_files_files_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1558,7 +1610,7 @@ func (x *RecordScanRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordScanRequest.ProtoReflect.Descriptor instead.
 func (*RecordScanRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *RecordScanRequest) GetRef() string {
@@ -1590,7 +1642,7 @@ type RecordScanResponse struct {
 
 func (x *RecordScanResponse) Reset() {
 	*x = RecordScanResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[26]
+	mi := &file_actors_feature_files_files_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1602,7 +1654,7 @@ func (x *RecordScanResponse) String() string {
 func (*RecordScanResponse) ProtoMessage() {}
 
 func (x *RecordScanResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[26]
+	mi := &file_actors_feature_files_files_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1615,7 +1667,7 @@ func (x *RecordScanResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordScanResponse.ProtoReflect.Descriptor instead.
 func (*RecordScanResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{27}
 }
 
 type RescanFileRequest struct {
@@ -1627,7 +1679,7 @@ type RescanFileRequest struct {
 
 func (x *RescanFileRequest) Reset() {
 	*x = RescanFileRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[27]
+	mi := &file_actors_feature_files_files_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1639,7 +1691,7 @@ func (x *RescanFileRequest) String() string {
 func (*RescanFileRequest) ProtoMessage() {}
 
 func (x *RescanFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[27]
+	mi := &file_actors_feature_files_files_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1652,7 +1704,7 @@ func (x *RescanFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RescanFileRequest.ProtoReflect.Descriptor instead.
 func (*RescanFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *RescanFileRequest) GetRef() string {
@@ -1670,7 +1722,7 @@ type RescanFileResponse struct {
 
 func (x *RescanFileResponse) Reset() {
 	*x = RescanFileResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[28]
+	mi := &file_actors_feature_files_files_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1682,7 +1734,7 @@ func (x *RescanFileResponse) String() string {
 func (*RescanFileResponse) ProtoMessage() {}
 
 func (x *RescanFileResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[28]
+	mi := &file_actors_feature_files_files_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1695,7 +1747,7 @@ func (x *RescanFileResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RescanFileResponse.ProtoReflect.Descriptor instead.
 func (*RescanFileResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{29}
 }
 
 type DescribeFilesRequest struct {
@@ -1707,7 +1759,7 @@ type DescribeFilesRequest struct {
 
 func (x *DescribeFilesRequest) Reset() {
 	*x = DescribeFilesRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[29]
+	mi := &file_actors_feature_files_files_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1719,7 +1771,7 @@ func (x *DescribeFilesRequest) String() string {
 func (*DescribeFilesRequest) ProtoMessage() {}
 
 func (x *DescribeFilesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[29]
+	mi := &file_actors_feature_files_files_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1732,7 +1784,7 @@ func (x *DescribeFilesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeFilesRequest.ProtoReflect.Descriptor instead.
 func (*DescribeFilesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *DescribeFilesRequest) GetRefs() []string {
@@ -1752,7 +1804,7 @@ type DescribeAppFilesRequest struct {
 
 func (x *DescribeAppFilesRequest) Reset() {
 	*x = DescribeAppFilesRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[30]
+	mi := &file_actors_feature_files_files_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1764,7 +1816,7 @@ func (x *DescribeAppFilesRequest) String() string {
 func (*DescribeAppFilesRequest) ProtoMessage() {}
 
 func (x *DescribeAppFilesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[30]
+	mi := &file_actors_feature_files_files_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1777,7 +1829,7 @@ func (x *DescribeAppFilesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeAppFilesRequest.ProtoReflect.Descriptor instead.
 func (*DescribeAppFilesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *DescribeAppFilesRequest) GetUserId() string {
@@ -1803,7 +1855,7 @@ type DescribeFilesResponse struct {
 
 func (x *DescribeFilesResponse) Reset() {
 	*x = DescribeFilesResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[31]
+	mi := &file_actors_feature_files_files_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1815,7 +1867,7 @@ func (x *DescribeFilesResponse) String() string {
 func (*DescribeFilesResponse) ProtoMessage() {}
 
 func (x *DescribeFilesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[31]
+	mi := &file_actors_feature_files_files_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1828,7 +1880,7 @@ func (x *DescribeFilesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeFilesResponse.ProtoReflect.Descriptor instead.
 func (*DescribeFilesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *DescribeFilesResponse) GetFiles() []*OwnFile {
@@ -1849,7 +1901,7 @@ type UseFileRequest struct {
 
 func (x *UseFileRequest) Reset() {
 	*x = UseFileRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[32]
+	mi := &file_actors_feature_files_files_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1861,7 +1913,7 @@ func (x *UseFileRequest) String() string {
 func (*UseFileRequest) ProtoMessage() {}
 
 func (x *UseFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[32]
+	mi := &file_actors_feature_files_files_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1874,7 +1926,7 @@ func (x *UseFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UseFileRequest.ProtoReflect.Descriptor instead.
 func (*UseFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *UseFileRequest) GetId() uint64 {
@@ -1906,7 +1958,7 @@ type UseFileResponse struct {
 
 func (x *UseFileResponse) Reset() {
 	*x = UseFileResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[33]
+	mi := &file_actors_feature_files_files_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1918,7 +1970,7 @@ func (x *UseFileResponse) String() string {
 func (*UseFileResponse) ProtoMessage() {}
 
 func (x *UseFileResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[33]
+	mi := &file_actors_feature_files_files_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1931,7 +1983,7 @@ func (x *UseFileResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UseFileResponse.ProtoReflect.Descriptor instead.
 func (*UseFileResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{34}
 }
 
 type FileCopiedRequest struct {
@@ -1943,7 +1995,7 @@ type FileCopiedRequest struct {
 
 func (x *FileCopiedRequest) Reset() {
 	*x = FileCopiedRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[34]
+	mi := &file_actors_feature_files_files_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1955,7 +2007,7 @@ func (x *FileCopiedRequest) String() string {
 func (*FileCopiedRequest) ProtoMessage() {}
 
 func (x *FileCopiedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[34]
+	mi := &file_actors_feature_files_files_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1968,7 +2020,7 @@ func (x *FileCopiedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileCopiedRequest.ProtoReflect.Descriptor instead.
 func (*FileCopiedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *FileCopiedRequest) GetConversationId() uint64 {
@@ -1986,7 +2038,7 @@ type FileCopiedResponse struct {
 
 func (x *FileCopiedResponse) Reset() {
 	*x = FileCopiedResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[35]
+	mi := &file_actors_feature_files_files_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1998,7 +2050,7 @@ func (x *FileCopiedResponse) String() string {
 func (*FileCopiedResponse) ProtoMessage() {}
 
 func (x *FileCopiedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[35]
+	mi := &file_actors_feature_files_files_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2011,7 +2063,7 @@ func (x *FileCopiedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileCopiedResponse.ProtoReflect.Descriptor instead.
 func (*FileCopiedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{36}
 }
 
 type ExpireFileRequest struct {
@@ -2023,7 +2075,7 @@ type ExpireFileRequest struct {
 
 func (x *ExpireFileRequest) Reset() {
 	*x = ExpireFileRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[36]
+	mi := &file_actors_feature_files_files_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2035,7 +2087,7 @@ func (x *ExpireFileRequest) String() string {
 func (*ExpireFileRequest) ProtoMessage() {}
 
 func (x *ExpireFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[36]
+	mi := &file_actors_feature_files_files_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2048,7 +2100,7 @@ func (x *ExpireFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpireFileRequest.ProtoReflect.Descriptor instead.
 func (*ExpireFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ExpireFileRequest) GetId() uint64 {
@@ -2066,7 +2118,7 @@ type ExpireFileResponse struct {
 
 func (x *ExpireFileResponse) Reset() {
 	*x = ExpireFileResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[37]
+	mi := &file_actors_feature_files_files_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2078,7 +2130,7 @@ func (x *ExpireFileResponse) String() string {
 func (*ExpireFileResponse) ProtoMessage() {}
 
 func (x *ExpireFileResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[37]
+	mi := &file_actors_feature_files_files_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2091,7 +2143,7 @@ func (x *ExpireFileResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpireFileResponse.ProtoReflect.Descriptor instead.
 func (*ExpireFileResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{37}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{38}
 }
 
 type ReviewFilesRequest struct {
@@ -2103,7 +2155,7 @@ type ReviewFilesRequest struct {
 
 func (x *ReviewFilesRequest) Reset() {
 	*x = ReviewFilesRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[38]
+	mi := &file_actors_feature_files_files_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2115,7 +2167,7 @@ func (x *ReviewFilesRequest) String() string {
 func (*ReviewFilesRequest) ProtoMessage() {}
 
 func (x *ReviewFilesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[38]
+	mi := &file_actors_feature_files_files_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2128,7 +2180,7 @@ func (x *ReviewFilesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewFilesRequest.ProtoReflect.Descriptor instead.
 func (*ReviewFilesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{38}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ReviewFilesRequest) GetAfter() uint64 {
@@ -2146,7 +2198,7 @@ type ReviewFilesResponse struct {
 
 func (x *ReviewFilesResponse) Reset() {
 	*x = ReviewFilesResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[39]
+	mi := &file_actors_feature_files_files_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2158,7 +2210,7 @@ func (x *ReviewFilesResponse) String() string {
 func (*ReviewFilesResponse) ProtoMessage() {}
 
 func (x *ReviewFilesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[39]
+	mi := &file_actors_feature_files_files_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2171,7 +2223,7 @@ func (x *ReviewFilesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewFilesResponse.ProtoReflect.Descriptor instead.
 func (*ReviewFilesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{39}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{40}
 }
 
 type LocateFileRequest struct {
@@ -2183,7 +2235,7 @@ type LocateFileRequest struct {
 
 func (x *LocateFileRequest) Reset() {
 	*x = LocateFileRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[40]
+	mi := &file_actors_feature_files_files_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2195,7 +2247,7 @@ func (x *LocateFileRequest) String() string {
 func (*LocateFileRequest) ProtoMessage() {}
 
 func (x *LocateFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[40]
+	mi := &file_actors_feature_files_files_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2208,7 +2260,7 @@ func (x *LocateFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LocateFileRequest.ProtoReflect.Descriptor instead.
 func (*LocateFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{40}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *LocateFileRequest) GetFile() *FilePlace {
@@ -2230,7 +2282,7 @@ type LocateFileResponse struct {
 
 func (x *LocateFileResponse) Reset() {
 	*x = LocateFileResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[41]
+	mi := &file_actors_feature_files_files_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2242,7 +2294,7 @@ func (x *LocateFileResponse) String() string {
 func (*LocateFileResponse) ProtoMessage() {}
 
 func (x *LocateFileResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[41]
+	mi := &file_actors_feature_files_files_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2255,7 +2307,7 @@ func (x *LocateFileResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LocateFileResponse.ProtoReflect.Descriptor instead.
 func (*LocateFileResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{41}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *LocateFileResponse) GetObject() string {
@@ -2296,7 +2348,7 @@ type FindFileRequest struct {
 
 func (x *FindFileRequest) Reset() {
 	*x = FindFileRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[42]
+	mi := &file_actors_feature_files_files_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2308,7 +2360,7 @@ func (x *FindFileRequest) String() string {
 func (*FindFileRequest) ProtoMessage() {}
 
 func (x *FindFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[42]
+	mi := &file_actors_feature_files_files_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2321,7 +2373,7 @@ func (x *FindFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindFileRequest.ProtoReflect.Descriptor instead.
 func (*FindFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{42}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *FindFileRequest) GetOwner() uint64 {
@@ -2349,7 +2401,7 @@ type CheckAttachmentRequest struct {
 
 func (x *CheckAttachmentRequest) Reset() {
 	*x = CheckAttachmentRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[43]
+	mi := &file_actors_feature_files_files_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2361,7 +2413,7 @@ func (x *CheckAttachmentRequest) String() string {
 func (*CheckAttachmentRequest) ProtoMessage() {}
 
 func (x *CheckAttachmentRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[43]
+	mi := &file_actors_feature_files_files_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2374,7 +2426,7 @@ func (x *CheckAttachmentRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckAttachmentRequest.ProtoReflect.Descriptor instead.
 func (*CheckAttachmentRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{43}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *CheckAttachmentRequest) GetConversationId() uint64 {
@@ -2408,7 +2460,7 @@ type CheckAttachmentResponse struct {
 
 func (x *CheckAttachmentResponse) Reset() {
 	*x = CheckAttachmentResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[44]
+	mi := &file_actors_feature_files_files_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2420,7 +2472,7 @@ func (x *CheckAttachmentResponse) String() string {
 func (*CheckAttachmentResponse) ProtoMessage() {}
 
 func (x *CheckAttachmentResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[44]
+	mi := &file_actors_feature_files_files_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2433,7 +2485,7 @@ func (x *CheckAttachmentResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckAttachmentResponse.ProtoReflect.Descriptor instead.
 func (*CheckAttachmentResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{44}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *CheckAttachmentResponse) GetName() string {
@@ -2460,7 +2512,7 @@ type FindEvidenceFileRequest struct {
 
 func (x *FindEvidenceFileRequest) Reset() {
 	*x = FindEvidenceFileRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[45]
+	mi := &file_actors_feature_files_files_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2472,7 +2524,7 @@ func (x *FindEvidenceFileRequest) String() string {
 func (*FindEvidenceFileRequest) ProtoMessage() {}
 
 func (x *FindEvidenceFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[45]
+	mi := &file_actors_feature_files_files_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2485,7 +2537,7 @@ func (x *FindEvidenceFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindEvidenceFileRequest.ProtoReflect.Descriptor instead.
 func (*FindEvidenceFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{45}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *FindEvidenceFileRequest) GetCaseId() uint64 {
@@ -2512,7 +2564,7 @@ type ShareOwnFileRequest struct {
 
 func (x *ShareOwnFileRequest) Reset() {
 	*x = ShareOwnFileRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[46]
+	mi := &file_actors_feature_files_files_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2524,7 +2576,7 @@ func (x *ShareOwnFileRequest) String() string {
 func (*ShareOwnFileRequest) ProtoMessage() {}
 
 func (x *ShareOwnFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[46]
+	mi := &file_actors_feature_files_files_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2537,7 +2589,7 @@ func (x *ShareOwnFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareOwnFileRequest.ProtoReflect.Descriptor instead.
 func (*ShareOwnFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{46}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ShareOwnFileRequest) GetCaseId() uint64 {
@@ -2564,7 +2616,7 @@ type ShareEvidenceFileRequest struct {
 
 func (x *ShareEvidenceFileRequest) Reset() {
 	*x = ShareEvidenceFileRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[47]
+	mi := &file_actors_feature_files_files_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2576,7 +2628,7 @@ func (x *ShareEvidenceFileRequest) String() string {
 func (*ShareEvidenceFileRequest) ProtoMessage() {}
 
 func (x *ShareEvidenceFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[47]
+	mi := &file_actors_feature_files_files_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2589,7 +2641,7 @@ func (x *ShareEvidenceFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareEvidenceFileRequest.ProtoReflect.Descriptor instead.
 func (*ShareEvidenceFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{47}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *ShareEvidenceFileRequest) GetCaseId() uint64 {
@@ -2618,7 +2670,7 @@ type ShareBlobRequest struct {
 
 func (x *ShareBlobRequest) Reset() {
 	*x = ShareBlobRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[48]
+	mi := &file_actors_feature_files_files_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2630,7 +2682,7 @@ func (x *ShareBlobRequest) String() string {
 func (*ShareBlobRequest) ProtoMessage() {}
 
 func (x *ShareBlobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[48]
+	mi := &file_actors_feature_files_files_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2643,7 +2695,7 @@ func (x *ShareBlobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareBlobRequest.ProtoReflect.Descriptor instead.
 func (*ShareBlobRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{48}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *ShareBlobRequest) GetCaseId() uint64 {
@@ -2685,7 +2737,7 @@ type AttachEvidenceFileRequest struct {
 
 func (x *AttachEvidenceFileRequest) Reset() {
 	*x = AttachEvidenceFileRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[49]
+	mi := &file_actors_feature_files_files_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2697,7 +2749,7 @@ func (x *AttachEvidenceFileRequest) String() string {
 func (*AttachEvidenceFileRequest) ProtoMessage() {}
 
 func (x *AttachEvidenceFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[49]
+	mi := &file_actors_feature_files_files_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2710,7 +2762,7 @@ func (x *AttachEvidenceFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttachEvidenceFileRequest.ProtoReflect.Descriptor instead.
 func (*AttachEvidenceFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{49}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *AttachEvidenceFileRequest) GetRef() string {
@@ -2742,7 +2794,7 @@ type ShareFileResponse struct {
 
 func (x *ShareFileResponse) Reset() {
 	*x = ShareFileResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[50]
+	mi := &file_actors_feature_files_files_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2754,7 +2806,7 @@ func (x *ShareFileResponse) String() string {
 func (*ShareFileResponse) ProtoMessage() {}
 
 func (x *ShareFileResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[50]
+	mi := &file_actors_feature_files_files_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2767,7 +2819,7 @@ func (x *ShareFileResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareFileResponse.ProtoReflect.Descriptor instead.
 func (*ShareFileResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{50}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{51}
 }
 
 type ReserveFilesRequest struct {
@@ -2781,7 +2833,7 @@ type ReserveFilesRequest struct {
 
 func (x *ReserveFilesRequest) Reset() {
 	*x = ReserveFilesRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[51]
+	mi := &file_actors_feature_files_files_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2793,7 +2845,7 @@ func (x *ReserveFilesRequest) String() string {
 func (*ReserveFilesRequest) ProtoMessage() {}
 
 func (x *ReserveFilesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[51]
+	mi := &file_actors_feature_files_files_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2806,7 +2858,7 @@ func (x *ReserveFilesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReserveFilesRequest.ProtoReflect.Descriptor instead.
 func (*ReserveFilesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{51}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *ReserveFilesRequest) GetRefs() []string {
@@ -2838,7 +2890,7 @@ type ReserveFilesResponse struct {
 
 func (x *ReserveFilesResponse) Reset() {
 	*x = ReserveFilesResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[52]
+	mi := &file_actors_feature_files_files_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2850,7 +2902,7 @@ func (x *ReserveFilesResponse) String() string {
 func (*ReserveFilesResponse) ProtoMessage() {}
 
 func (x *ReserveFilesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[52]
+	mi := &file_actors_feature_files_files_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2863,7 +2915,7 @@ func (x *ReserveFilesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReserveFilesResponse.ProtoReflect.Descriptor instead.
 func (*ReserveFilesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{52}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{53}
 }
 
 type DetachPageRequest struct {
@@ -2876,7 +2928,7 @@ type DetachPageRequest struct {
 
 func (x *DetachPageRequest) Reset() {
 	*x = DetachPageRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[53]
+	mi := &file_actors_feature_files_files_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2888,7 +2940,7 @@ func (x *DetachPageRequest) String() string {
 func (*DetachPageRequest) ProtoMessage() {}
 
 func (x *DetachPageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[53]
+	mi := &file_actors_feature_files_files_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2901,7 +2953,7 @@ func (x *DetachPageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DetachPageRequest.ProtoReflect.Descriptor instead.
 func (*DetachPageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{53}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *DetachPageRequest) GetFrom() uint64 {
@@ -2926,7 +2978,7 @@ type DetachPageResponse struct {
 
 func (x *DetachPageResponse) Reset() {
 	*x = DetachPageResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[54]
+	mi := &file_actors_feature_files_files_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2938,7 +2990,7 @@ func (x *DetachPageResponse) String() string {
 func (*DetachPageResponse) ProtoMessage() {}
 
 func (x *DetachPageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[54]
+	mi := &file_actors_feature_files_files_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2951,7 +3003,7 @@ func (x *DetachPageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DetachPageResponse.ProtoReflect.Descriptor instead.
 func (*DetachPageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{54}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{55}
 }
 
 type ForgetFilesPageRequest struct {
@@ -2964,7 +3016,7 @@ type ForgetFilesPageRequest struct {
 
 func (x *ForgetFilesPageRequest) Reset() {
 	*x = ForgetFilesPageRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[55]
+	mi := &file_actors_feature_files_files_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2976,7 +3028,7 @@ func (x *ForgetFilesPageRequest) String() string {
 func (*ForgetFilesPageRequest) ProtoMessage() {}
 
 func (x *ForgetFilesPageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[55]
+	mi := &file_actors_feature_files_files_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2989,7 +3041,7 @@ func (x *ForgetFilesPageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetFilesPageRequest.ProtoReflect.Descriptor instead.
 func (*ForgetFilesPageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{55}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *ForgetFilesPageRequest) GetUser() uint64 {
@@ -3014,7 +3066,7 @@ type ForgetFilesPageResponse struct {
 
 func (x *ForgetFilesPageResponse) Reset() {
 	*x = ForgetFilesPageResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[56]
+	mi := &file_actors_feature_files_files_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3026,7 +3078,7 @@ func (x *ForgetFilesPageResponse) String() string {
 func (*ForgetFilesPageResponse) ProtoMessage() {}
 
 func (x *ForgetFilesPageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[56]
+	mi := &file_actors_feature_files_files_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3039,7 +3091,7 @@ func (x *ForgetFilesPageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetFilesPageResponse.ProtoReflect.Descriptor instead.
 func (*ForgetFilesPageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{56}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{57}
 }
 
 type CloseOnceRequest struct {
@@ -3051,7 +3103,7 @@ type CloseOnceRequest struct {
 
 func (x *CloseOnceRequest) Reset() {
 	*x = CloseOnceRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[57]
+	mi := &file_actors_feature_files_files_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3063,7 +3115,7 @@ func (x *CloseOnceRequest) String() string {
 func (*CloseOnceRequest) ProtoMessage() {}
 
 func (x *CloseOnceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[57]
+	mi := &file_actors_feature_files_files_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3076,7 +3128,7 @@ func (x *CloseOnceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloseOnceRequest.ProtoReflect.Descriptor instead.
 func (*CloseOnceRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{57}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *CloseOnceRequest) GetSeq() uint64 {
@@ -3094,7 +3146,7 @@ type CloseOnceResponse struct {
 
 func (x *CloseOnceResponse) Reset() {
 	*x = CloseOnceResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[58]
+	mi := &file_actors_feature_files_files_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3106,7 +3158,7 @@ func (x *CloseOnceResponse) String() string {
 func (*CloseOnceResponse) ProtoMessage() {}
 
 func (x *CloseOnceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[58]
+	mi := &file_actors_feature_files_files_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3119,7 +3171,7 @@ func (x *CloseOnceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloseOnceResponse.ProtoReflect.Descriptor instead.
 func (*CloseOnceResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{58}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{59}
 }
 
 type RetainBlobRequest struct {
@@ -3134,7 +3186,7 @@ type RetainBlobRequest struct {
 
 func (x *RetainBlobRequest) Reset() {
 	*x = RetainBlobRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[59]
+	mi := &file_actors_feature_files_files_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3146,7 +3198,7 @@ func (x *RetainBlobRequest) String() string {
 func (*RetainBlobRequest) ProtoMessage() {}
 
 func (x *RetainBlobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[59]
+	mi := &file_actors_feature_files_files_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3159,7 +3211,7 @@ func (x *RetainBlobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetainBlobRequest.ProtoReflect.Descriptor instead.
 func (*RetainBlobRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{59}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *RetainBlobRequest) GetContent() string {
@@ -3198,7 +3250,7 @@ type RetainBlobResponse struct {
 
 func (x *RetainBlobResponse) Reset() {
 	*x = RetainBlobResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[60]
+	mi := &file_actors_feature_files_files_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3210,7 +3262,7 @@ func (x *RetainBlobResponse) String() string {
 func (*RetainBlobResponse) ProtoMessage() {}
 
 func (x *RetainBlobResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[60]
+	mi := &file_actors_feature_files_files_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3223,7 +3275,7 @@ func (x *RetainBlobResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetainBlobResponse.ProtoReflect.Descriptor instead.
 func (*RetainBlobResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{60}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{61}
 }
 
 type ReleaseBlobRequest struct {
@@ -3236,7 +3288,7 @@ type ReleaseBlobRequest struct {
 
 func (x *ReleaseBlobRequest) Reset() {
 	*x = ReleaseBlobRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[61]
+	mi := &file_actors_feature_files_files_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3248,7 +3300,7 @@ func (x *ReleaseBlobRequest) String() string {
 func (*ReleaseBlobRequest) ProtoMessage() {}
 
 func (x *ReleaseBlobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[61]
+	mi := &file_actors_feature_files_files_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3261,7 +3313,7 @@ func (x *ReleaseBlobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseBlobRequest.ProtoReflect.Descriptor instead.
 func (*ReleaseBlobRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{61}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *ReleaseBlobRequest) GetContent() string {
@@ -3286,7 +3338,7 @@ type ReleaseBlobResponse struct {
 
 func (x *ReleaseBlobResponse) Reset() {
 	*x = ReleaseBlobResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[62]
+	mi := &file_actors_feature_files_files_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3298,7 +3350,7 @@ func (x *ReleaseBlobResponse) String() string {
 func (*ReleaseBlobResponse) ProtoMessage() {}
 
 func (x *ReleaseBlobResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[62]
+	mi := &file_actors_feature_files_files_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3311,7 +3363,7 @@ func (x *ReleaseBlobResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseBlobResponse.ProtoReflect.Descriptor instead.
 func (*ReleaseBlobResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{62}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{63}
 }
 
 type GetBlobRequest struct {
@@ -3324,7 +3376,7 @@ type GetBlobRequest struct {
 
 func (x *GetBlobRequest) Reset() {
 	*x = GetBlobRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[63]
+	mi := &file_actors_feature_files_files_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3336,7 +3388,7 @@ func (x *GetBlobRequest) String() string {
 func (*GetBlobRequest) ProtoMessage() {}
 
 func (x *GetBlobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[63]
+	mi := &file_actors_feature_files_files_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3349,7 +3401,7 @@ func (x *GetBlobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBlobRequest.ProtoReflect.Descriptor instead.
 func (*GetBlobRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{63}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *GetBlobRequest) GetShard() string {
@@ -3377,7 +3429,7 @@ type GetBlobResponse struct {
 
 func (x *GetBlobResponse) Reset() {
 	*x = GetBlobResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[64]
+	mi := &file_actors_feature_files_files_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3389,7 +3441,7 @@ func (x *GetBlobResponse) String() string {
 func (*GetBlobResponse) ProtoMessage() {}
 
 func (x *GetBlobResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[64]
+	mi := &file_actors_feature_files_files_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3402,7 +3454,7 @@ func (x *GetBlobResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBlobResponse.ProtoReflect.Descriptor instead.
 func (*GetBlobResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{64}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *GetBlobResponse) GetObject() string {
@@ -3437,7 +3489,7 @@ type ObjectReplacement struct {
 
 func (x *ObjectReplacement) Reset() {
 	*x = ObjectReplacement{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[65]
+	mi := &file_actors_feature_files_files_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3449,7 +3501,7 @@ func (x *ObjectReplacement) String() string {
 func (*ObjectReplacement) ProtoMessage() {}
 
 func (x *ObjectReplacement) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[65]
+	mi := &file_actors_feature_files_files_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3462,7 +3514,7 @@ func (x *ObjectReplacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectReplacement.ProtoReflect.Descriptor instead.
 func (*ObjectReplacement) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{65}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *ObjectReplacement) GetOldObject() string {
@@ -3497,7 +3549,7 @@ type ReplaceObjectRequest struct {
 
 func (x *ReplaceObjectRequest) Reset() {
 	*x = ReplaceObjectRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[66]
+	mi := &file_actors_feature_files_files_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3509,7 +3561,7 @@ func (x *ReplaceObjectRequest) String() string {
 func (*ReplaceObjectRequest) ProtoMessage() {}
 
 func (x *ReplaceObjectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[66]
+	mi := &file_actors_feature_files_files_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3522,7 +3574,7 @@ func (x *ReplaceObjectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceObjectRequest.ProtoReflect.Descriptor instead.
 func (*ReplaceObjectRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{66}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *ReplaceObjectRequest) GetShard() string {
@@ -3559,7 +3611,7 @@ type ReplacePartObjectRequest struct {
 
 func (x *ReplacePartObjectRequest) Reset() {
 	*x = ReplacePartObjectRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[67]
+	mi := &file_actors_feature_files_files_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3571,7 +3623,7 @@ func (x *ReplacePartObjectRequest) String() string {
 func (*ReplacePartObjectRequest) ProtoMessage() {}
 
 func (x *ReplacePartObjectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[67]
+	mi := &file_actors_feature_files_files_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3584,7 +3636,7 @@ func (x *ReplacePartObjectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplacePartObjectRequest.ProtoReflect.Descriptor instead.
 func (*ReplacePartObjectRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{67}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *ReplacePartObjectRequest) GetCaseId() uint64 {
@@ -3631,7 +3683,7 @@ type ReplaceObjectResponse struct {
 
 func (x *ReplaceObjectResponse) Reset() {
 	*x = ReplaceObjectResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[68]
+	mi := &file_actors_feature_files_files_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3643,7 +3695,7 @@ func (x *ReplaceObjectResponse) String() string {
 func (*ReplaceObjectResponse) ProtoMessage() {}
 
 func (x *ReplaceObjectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[68]
+	mi := &file_actors_feature_files_files_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3656,7 +3708,7 @@ func (x *ReplaceObjectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceObjectResponse.ProtoReflect.Descriptor instead.
 func (*ReplaceObjectResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{68}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *ReplaceObjectResponse) GetAccepted() bool {
@@ -3675,7 +3727,7 @@ type DiscardedRequest struct {
 
 func (x *DiscardedRequest) Reset() {
 	*x = DiscardedRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[69]
+	mi := &file_actors_feature_files_files_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3687,7 +3739,7 @@ func (x *DiscardedRequest) String() string {
 func (*DiscardedRequest) ProtoMessage() {}
 
 func (x *DiscardedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[69]
+	mi := &file_actors_feature_files_files_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3700,7 +3752,7 @@ func (x *DiscardedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscardedRequest.ProtoReflect.Descriptor instead.
 func (*DiscardedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{69}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *DiscardedRequest) GetSeq() uint64 {
@@ -3719,7 +3771,7 @@ type DiscardedResponse struct {
 
 func (x *DiscardedResponse) Reset() {
 	*x = DiscardedResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[70]
+	mi := &file_actors_feature_files_files_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3731,7 +3783,7 @@ func (x *DiscardedResponse) String() string {
 func (*DiscardedResponse) ProtoMessage() {}
 
 func (x *DiscardedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[70]
+	mi := &file_actors_feature_files_files_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3744,7 +3796,7 @@ func (x *DiscardedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscardedResponse.ProtoReflect.Descriptor instead.
 func (*DiscardedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{70}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *DiscardedResponse) GetObject() string {
@@ -3763,7 +3815,7 @@ type ObjectDeletedRequest struct {
 
 func (x *ObjectDeletedRequest) Reset() {
 	*x = ObjectDeletedRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[71]
+	mi := &file_actors_feature_files_files_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3775,7 +3827,7 @@ func (x *ObjectDeletedRequest) String() string {
 func (*ObjectDeletedRequest) ProtoMessage() {}
 
 func (x *ObjectDeletedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[71]
+	mi := &file_actors_feature_files_files_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3788,7 +3840,7 @@ func (x *ObjectDeletedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectDeletedRequest.ProtoReflect.Descriptor instead.
 func (*ObjectDeletedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{71}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *ObjectDeletedRequest) GetSeq() uint64 {
@@ -3806,7 +3858,7 @@ type ObjectDeletedResponse struct {
 
 func (x *ObjectDeletedResponse) Reset() {
 	*x = ObjectDeletedResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[72]
+	mi := &file_actors_feature_files_files_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3818,7 +3870,7 @@ func (x *ObjectDeletedResponse) String() string {
 func (*ObjectDeletedResponse) ProtoMessage() {}
 
 func (x *ObjectDeletedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[72]
+	mi := &file_actors_feature_files_files_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3831,7 +3883,7 @@ func (x *ObjectDeletedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectDeletedResponse.ProtoReflect.Descriptor instead.
 func (*ObjectDeletedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{72}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{73}
 }
 
 // FileQuarantined is sent to the uploader's devices when a file is held for scanning, and again on each
@@ -3845,7 +3897,7 @@ type FileQuarantined struct {
 
 func (x *FileQuarantined) Reset() {
 	*x = FileQuarantined{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[73]
+	mi := &file_actors_feature_files_files_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3857,7 +3909,7 @@ func (x *FileQuarantined) String() string {
 func (*FileQuarantined) ProtoMessage() {}
 
 func (x *FileQuarantined) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[73]
+	mi := &file_actors_feature_files_files_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3870,7 +3922,7 @@ func (x *FileQuarantined) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileQuarantined.ProtoReflect.Descriptor instead.
 func (*FileQuarantined) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{73}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *FileQuarantined) GetRef() string {
@@ -3890,7 +3942,7 @@ type ObjectDiscarded struct {
 
 func (x *ObjectDiscarded) Reset() {
 	*x = ObjectDiscarded{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[74]
+	mi := &file_actors_feature_files_files_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3902,7 +3954,7 @@ func (x *ObjectDiscarded) String() string {
 func (*ObjectDiscarded) ProtoMessage() {}
 
 func (x *ObjectDiscarded) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[74]
+	mi := &file_actors_feature_files_files_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3915,7 +3967,7 @@ func (x *ObjectDiscarded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectDiscarded.ProtoReflect.Descriptor instead.
 func (*ObjectDiscarded) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{74}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *ObjectDiscarded) GetObject() string {
@@ -3945,7 +3997,7 @@ type FileMetadata struct {
 
 func (x *FileMetadata) Reset() {
 	*x = FileMetadata{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[75]
+	mi := &file_actors_feature_files_files_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3957,7 +4009,7 @@ func (x *FileMetadata) String() string {
 func (*FileMetadata) ProtoMessage() {}
 
 func (x *FileMetadata) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[75]
+	mi := &file_actors_feature_files_files_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3970,7 +4022,7 @@ func (x *FileMetadata) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileMetadata.ProtoReflect.Descriptor instead.
 func (*FileMetadata) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{75}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *FileMetadata) GetKind() FileMetadata_Kind {
@@ -4070,7 +4122,7 @@ type OwnFile struct {
 
 func (x *OwnFile) Reset() {
 	*x = OwnFile{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[76]
+	mi := &file_actors_feature_files_files_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4082,7 +4134,7 @@ func (x *OwnFile) String() string {
 func (*OwnFile) ProtoMessage() {}
 
 func (x *OwnFile) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[76]
+	mi := &file_actors_feature_files_files_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4095,7 +4147,7 @@ func (x *OwnFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnFile.ProtoReflect.Descriptor instead.
 func (*OwnFile) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{76}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *OwnFile) GetState() OwnFile_State {
@@ -4215,7 +4267,7 @@ type FileSpace struct {
 
 func (x *FileSpace) Reset() {
 	*x = FileSpace{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[77]
+	mi := &file_actors_feature_files_files_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4227,7 +4279,7 @@ func (x *FileSpace) String() string {
 func (*FileSpace) ProtoMessage() {}
 
 func (x *FileSpace) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[77]
+	mi := &file_actors_feature_files_files_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4240,7 +4292,7 @@ func (x *FileSpace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileSpace.ProtoReflect.Descriptor instead.
 func (*FileSpace) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{77}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *FileSpace) GetBytes() uint64 {
@@ -4278,7 +4330,7 @@ type MessageFiles struct {
 
 func (x *MessageFiles) Reset() {
 	*x = MessageFiles{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[78]
+	mi := &file_actors_feature_files_files_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4290,7 +4342,7 @@ func (x *MessageFiles) String() string {
 func (*MessageFiles) ProtoMessage() {}
 
 func (x *MessageFiles) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[78]
+	mi := &file_actors_feature_files_files_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4303,7 +4355,7 @@ func (x *MessageFiles) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageFiles.ProtoReflect.Descriptor instead.
 func (*MessageFiles) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{78}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *MessageFiles) GetRefs() []string {
@@ -4345,7 +4397,7 @@ type OpenedOnce struct {
 
 func (x *OpenedOnce) Reset() {
 	*x = OpenedOnce{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[79]
+	mi := &file_actors_feature_files_files_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4357,7 +4409,7 @@ func (x *OpenedOnce) String() string {
 func (*OpenedOnce) ProtoMessage() {}
 
 func (x *OpenedOnce) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[79]
+	mi := &file_actors_feature_files_files_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4370,7 +4422,7 @@ func (x *OpenedOnce) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenedOnce.ProtoReflect.Descriptor instead.
 func (*OpenedOnce) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{79}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *OpenedOnce) GetAt() int64 {
@@ -4396,7 +4448,7 @@ type FileSender struct {
 
 func (x *FileSender) Reset() {
 	*x = FileSender{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[80]
+	mi := &file_actors_feature_files_files_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4408,7 +4460,7 @@ func (x *FileSender) String() string {
 func (*FileSender) ProtoMessage() {}
 
 func (x *FileSender) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[80]
+	mi := &file_actors_feature_files_files_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4421,7 +4473,7 @@ func (x *FileSender) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileSender.ProtoReflect.Descriptor instead.
 func (*FileSender) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{80}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{81}
 }
 
 // An EvidenceFile is a case's reference to the blob of a reported file.
@@ -4436,7 +4488,7 @@ type EvidenceFile struct {
 
 func (x *EvidenceFile) Reset() {
 	*x = EvidenceFile{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[81]
+	mi := &file_actors_feature_files_files_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4448,7 +4500,7 @@ func (x *EvidenceFile) String() string {
 func (*EvidenceFile) ProtoMessage() {}
 
 func (x *EvidenceFile) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[81]
+	mi := &file_actors_feature_files_files_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4461,7 +4513,7 @@ func (x *EvidenceFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EvidenceFile.ProtoReflect.Descriptor instead.
 func (*EvidenceFile) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{81}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *EvidenceFile) GetEntries() uint32 {
@@ -4500,7 +4552,7 @@ type IndexedBlob struct {
 
 func (x *IndexedBlob) Reset() {
 	*x = IndexedBlob{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[82]
+	mi := &file_actors_feature_files_files_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4512,7 +4564,7 @@ func (x *IndexedBlob) String() string {
 func (*IndexedBlob) ProtoMessage() {}
 
 func (x *IndexedBlob) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[82]
+	mi := &file_actors_feature_files_files_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4525,7 +4577,7 @@ func (x *IndexedBlob) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IndexedBlob.ProtoReflect.Descriptor instead.
 func (*IndexedBlob) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{82}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *IndexedBlob) GetObject() string {
@@ -4574,7 +4626,7 @@ type DiscardedObject struct {
 
 func (x *DiscardedObject) Reset() {
 	*x = DiscardedObject{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[83]
+	mi := &file_actors_feature_files_files_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4586,7 +4638,7 @@ func (x *DiscardedObject) String() string {
 func (*DiscardedObject) ProtoMessage() {}
 
 func (x *DiscardedObject) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[83]
+	mi := &file_actors_feature_files_files_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4599,7 +4651,7 @@ func (x *DiscardedObject) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscardedObject.ProtoReflect.Descriptor instead.
 func (*DiscardedObject) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{83}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *DiscardedObject) GetObject() string {
@@ -4620,7 +4672,7 @@ type BlobIndexSize struct {
 
 func (x *BlobIndexSize) Reset() {
 	*x = BlobIndexSize{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[84]
+	mi := &file_actors_feature_files_files_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4632,7 +4684,7 @@ func (x *BlobIndexSize) String() string {
 func (*BlobIndexSize) ProtoMessage() {}
 
 func (x *BlobIndexSize) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[84]
+	mi := &file_actors_feature_files_files_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4645,7 +4697,7 @@ func (x *BlobIndexSize) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobIndexSize.ProtoReflect.Descriptor instead.
 func (*BlobIndexSize) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{84}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *BlobIndexSize) GetBytes() uint64 {
@@ -4681,6 +4733,9 @@ const file_actors_feature_files_files_proto_rawDesc = "" +
 	"\x04name\x18\x03 \x01(\tB\x04\xb8\xb5\x18\x05R\x04name\x12\x18\n" +
 	"\x04mime\x18\x04 \x01(\tB\x04\xb8\xb5\x18\x04R\x04mime\";\n" +
 	"\x11BeginFileResponse\x12\x10\n" +
+	"\x03ref\x18\x01 \x01(\tR\x03ref\x12\x14\n" +
+	"\x05until\x18\x02 \x01(\x03R\x05until\"A\n" +
+	"\x17BeginAttachmentResponse\x12\x10\n" +
 	"\x03ref\x18\x01 \x01(\tR\x03ref\x12\x14\n" +
 	"\x05until\x18\x02 \x01(\x03R\x05until\"@\n" +
 	"\x10ListFilesRequest\x12\x16\n" +
@@ -4955,10 +5010,10 @@ const file_actors_feature_files_files_proto_rawDesc = "" +
 	"\rBlobIndexSize\x12\x14\n" +
 	"\x05bytes\x18\x01 \x01(\x04R\x05bytes\x12\x1d\n" +
 	"\n" +
-	"file_bytes\x18\x02 \x01(\x04R\tfileBytes:4\x9a\xb5\x180\b\xa6\x02\x1a%to enforce a tenant’s storage limit0\x03@\x01X\x012\xd9\x1a\n" +
+	"file_bytes\x18\x02 \x01(\x04R\tfileBytes:4\x9a\xb5\x180\b\xa6\x02\x1a%to enforce a tenant’s storage limit0\x03@\x01X\x012\xdf\x1a\n" +
 	"\x05Files\x12H\n" +
-	"\x05Begin\x12\x19.kith.v1.BeginFileRequest\x1a\x1a.kith.v1.BeginFileResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12Z\n" +
-	"\x0fBeginAttachment\x12\x1f.kith.v1.BeginAttachmentRequest\x1a\x1a.kith.v1.BeginFileResponse\"\n" +
+	"\x05Begin\x12\x19.kith.v1.BeginFileRequest\x1a\x1a.kith.v1.BeginFileResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12`\n" +
+	"\x0fBeginAttachment\x12\x1f.kith.v1.BeginAttachmentRequest\x1a .kith.v1.BeginAttachmentResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01@\x01P\x01\x12J\n" +
 	"\x04List\x12\x19.kith.v1.ListFilesRequest\x1a\x1a.kith.v1.ListFilesResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12M\n" +
 	"\x06Delete\x12\x1a.kith.v1.DeleteFileRequest\x1a\x1b.kith.v1.DeleteFileResponse\"\n" +
@@ -5019,195 +5074,196 @@ func file_actors_feature_files_files_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_feature_files_files_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_actors_feature_files_files_proto_msgTypes = make([]protoimpl.MessageInfo, 85)
+var file_actors_feature_files_files_proto_msgTypes = make([]protoimpl.MessageInfo, 86)
 var file_actors_feature_files_files_proto_goTypes = []any{
 	(FileMetadata_Kind)(0),            // 0: kith.v1.FileMetadata.Kind
 	(OwnFile_State)(0),                // 1: kith.v1.OwnFile.State
 	(*BeginFileRequest)(nil),          // 2: kith.v1.BeginFileRequest
 	(*BeginAttachmentRequest)(nil),    // 3: kith.v1.BeginAttachmentRequest
 	(*BeginFileResponse)(nil),         // 4: kith.v1.BeginFileResponse
-	(*ListFilesRequest)(nil),          // 5: kith.v1.ListFilesRequest
-	(*ListFilesResponse)(nil),         // 6: kith.v1.ListFilesResponse
-	(*FileItem)(nil),                  // 7: kith.v1.FileItem
-	(*DeleteFileRequest)(nil),         // 8: kith.v1.DeleteFileRequest
-	(*DeleteFileResponse)(nil),        // 9: kith.v1.DeleteFileResponse
-	(*FilePlace)(nil),                 // 10: kith.v1.FilePlace
-	(*LinkFileRequest)(nil),           // 11: kith.v1.LinkFileRequest
-	(*LinkFileResponse)(nil),          // 12: kith.v1.LinkFileResponse
-	(*SharedFilesRequest)(nil),        // 13: kith.v1.SharedFilesRequest
-	(*SharedFilesResponse)(nil),       // 14: kith.v1.SharedFilesResponse
-	(*OpenOnceRequest)(nil),           // 15: kith.v1.OpenOnceRequest
-	(*OpenOnceResponse)(nil),          // 16: kith.v1.OpenOnceResponse
-	(*OpenableRequest)(nil),           // 17: kith.v1.OpenableRequest
-	(*OpenableResponse)(nil),          // 18: kith.v1.OpenableResponse
-	(*UploadRequest)(nil),             // 19: kith.v1.UploadRequest
-	(*UploadResponse)(nil),            // 20: kith.v1.UploadResponse
-	(*FileProgressRequest)(nil),       // 21: kith.v1.FileProgressRequest
-	(*FileProgressResponse)(nil),      // 22: kith.v1.FileProgressResponse
-	(*FinishFileRequest)(nil),         // 23: kith.v1.FinishFileRequest
-	(*FinishFileResponse)(nil),        // 24: kith.v1.FinishFileResponse
-	(*UnscannedRequest)(nil),          // 25: kith.v1.UnscannedRequest
-	(*UnscannedResponse)(nil),         // 26: kith.v1.UnscannedResponse
-	(*RecordScanRequest)(nil),         // 27: kith.v1.RecordScanRequest
-	(*RecordScanResponse)(nil),        // 28: kith.v1.RecordScanResponse
-	(*RescanFileRequest)(nil),         // 29: kith.v1.RescanFileRequest
-	(*RescanFileResponse)(nil),        // 30: kith.v1.RescanFileResponse
-	(*DescribeFilesRequest)(nil),      // 31: kith.v1.DescribeFilesRequest
-	(*DescribeAppFilesRequest)(nil),   // 32: kith.v1.DescribeAppFilesRequest
-	(*DescribeFilesResponse)(nil),     // 33: kith.v1.DescribeFilesResponse
-	(*UseFileRequest)(nil),            // 34: kith.v1.UseFileRequest
-	(*UseFileResponse)(nil),           // 35: kith.v1.UseFileResponse
-	(*FileCopiedRequest)(nil),         // 36: kith.v1.FileCopiedRequest
-	(*FileCopiedResponse)(nil),        // 37: kith.v1.FileCopiedResponse
-	(*ExpireFileRequest)(nil),         // 38: kith.v1.ExpireFileRequest
-	(*ExpireFileResponse)(nil),        // 39: kith.v1.ExpireFileResponse
-	(*ReviewFilesRequest)(nil),        // 40: kith.v1.ReviewFilesRequest
-	(*ReviewFilesResponse)(nil),       // 41: kith.v1.ReviewFilesResponse
-	(*LocateFileRequest)(nil),         // 42: kith.v1.LocateFileRequest
-	(*LocateFileResponse)(nil),        // 43: kith.v1.LocateFileResponse
-	(*FindFileRequest)(nil),           // 44: kith.v1.FindFileRequest
-	(*CheckAttachmentRequest)(nil),    // 45: kith.v1.CheckAttachmentRequest
-	(*CheckAttachmentResponse)(nil),   // 46: kith.v1.CheckAttachmentResponse
-	(*FindEvidenceFileRequest)(nil),   // 47: kith.v1.FindEvidenceFileRequest
-	(*ShareOwnFileRequest)(nil),       // 48: kith.v1.ShareOwnFileRequest
-	(*ShareEvidenceFileRequest)(nil),  // 49: kith.v1.ShareEvidenceFileRequest
-	(*ShareBlobRequest)(nil),          // 50: kith.v1.ShareBlobRequest
-	(*AttachEvidenceFileRequest)(nil), // 51: kith.v1.AttachEvidenceFileRequest
-	(*ShareFileResponse)(nil),         // 52: kith.v1.ShareFileResponse
-	(*ReserveFilesRequest)(nil),       // 53: kith.v1.ReserveFilesRequest
-	(*ReserveFilesResponse)(nil),      // 54: kith.v1.ReserveFilesResponse
-	(*DetachPageRequest)(nil),         // 55: kith.v1.DetachPageRequest
-	(*DetachPageResponse)(nil),        // 56: kith.v1.DetachPageResponse
-	(*ForgetFilesPageRequest)(nil),    // 57: kith.v1.ForgetFilesPageRequest
-	(*ForgetFilesPageResponse)(nil),   // 58: kith.v1.ForgetFilesPageResponse
-	(*CloseOnceRequest)(nil),          // 59: kith.v1.CloseOnceRequest
-	(*CloseOnceResponse)(nil),         // 60: kith.v1.CloseOnceResponse
-	(*RetainBlobRequest)(nil),         // 61: kith.v1.RetainBlobRequest
-	(*RetainBlobResponse)(nil),        // 62: kith.v1.RetainBlobResponse
-	(*ReleaseBlobRequest)(nil),        // 63: kith.v1.ReleaseBlobRequest
-	(*ReleaseBlobResponse)(nil),       // 64: kith.v1.ReleaseBlobResponse
-	(*GetBlobRequest)(nil),            // 65: kith.v1.GetBlobRequest
-	(*GetBlobResponse)(nil),           // 66: kith.v1.GetBlobResponse
-	(*ObjectReplacement)(nil),         // 67: kith.v1.ObjectReplacement
-	(*ReplaceObjectRequest)(nil),      // 68: kith.v1.ReplaceObjectRequest
-	(*ReplacePartObjectRequest)(nil),  // 69: kith.v1.ReplacePartObjectRequest
-	(*ReplaceObjectResponse)(nil),     // 70: kith.v1.ReplaceObjectResponse
-	(*DiscardedRequest)(nil),          // 71: kith.v1.DiscardedRequest
-	(*DiscardedResponse)(nil),         // 72: kith.v1.DiscardedResponse
-	(*ObjectDeletedRequest)(nil),      // 73: kith.v1.ObjectDeletedRequest
-	(*ObjectDeletedResponse)(nil),     // 74: kith.v1.ObjectDeletedResponse
-	(*FileQuarantined)(nil),           // 75: kith.v1.FileQuarantined
-	(*ObjectDiscarded)(nil),           // 76: kith.v1.ObjectDiscarded
-	(*FileMetadata)(nil),              // 77: kith.v1.FileMetadata
-	(*OwnFile)(nil),                   // 78: kith.v1.OwnFile
-	(*FileSpace)(nil),                 // 79: kith.v1.FileSpace
-	(*MessageFiles)(nil),              // 80: kith.v1.MessageFiles
-	(*OpenedOnce)(nil),                // 81: kith.v1.OpenedOnce
-	(*FileSender)(nil),                // 82: kith.v1.FileSender
-	(*EvidenceFile)(nil),              // 83: kith.v1.EvidenceFile
-	(*IndexedBlob)(nil),               // 84: kith.v1.IndexedBlob
-	(*DiscardedObject)(nil),           // 85: kith.v1.DiscardedObject
-	(*BlobIndexSize)(nil),             // 86: kith.v1.BlobIndexSize
-	(*Event)(nil),                     // 87: kith.v1.Event
+	(*BeginAttachmentResponse)(nil),   // 5: kith.v1.BeginAttachmentResponse
+	(*ListFilesRequest)(nil),          // 6: kith.v1.ListFilesRequest
+	(*ListFilesResponse)(nil),         // 7: kith.v1.ListFilesResponse
+	(*FileItem)(nil),                  // 8: kith.v1.FileItem
+	(*DeleteFileRequest)(nil),         // 9: kith.v1.DeleteFileRequest
+	(*DeleteFileResponse)(nil),        // 10: kith.v1.DeleteFileResponse
+	(*FilePlace)(nil),                 // 11: kith.v1.FilePlace
+	(*LinkFileRequest)(nil),           // 12: kith.v1.LinkFileRequest
+	(*LinkFileResponse)(nil),          // 13: kith.v1.LinkFileResponse
+	(*SharedFilesRequest)(nil),        // 14: kith.v1.SharedFilesRequest
+	(*SharedFilesResponse)(nil),       // 15: kith.v1.SharedFilesResponse
+	(*OpenOnceRequest)(nil),           // 16: kith.v1.OpenOnceRequest
+	(*OpenOnceResponse)(nil),          // 17: kith.v1.OpenOnceResponse
+	(*OpenableRequest)(nil),           // 18: kith.v1.OpenableRequest
+	(*OpenableResponse)(nil),          // 19: kith.v1.OpenableResponse
+	(*UploadRequest)(nil),             // 20: kith.v1.UploadRequest
+	(*UploadResponse)(nil),            // 21: kith.v1.UploadResponse
+	(*FileProgressRequest)(nil),       // 22: kith.v1.FileProgressRequest
+	(*FileProgressResponse)(nil),      // 23: kith.v1.FileProgressResponse
+	(*FinishFileRequest)(nil),         // 24: kith.v1.FinishFileRequest
+	(*FinishFileResponse)(nil),        // 25: kith.v1.FinishFileResponse
+	(*UnscannedRequest)(nil),          // 26: kith.v1.UnscannedRequest
+	(*UnscannedResponse)(nil),         // 27: kith.v1.UnscannedResponse
+	(*RecordScanRequest)(nil),         // 28: kith.v1.RecordScanRequest
+	(*RecordScanResponse)(nil),        // 29: kith.v1.RecordScanResponse
+	(*RescanFileRequest)(nil),         // 30: kith.v1.RescanFileRequest
+	(*RescanFileResponse)(nil),        // 31: kith.v1.RescanFileResponse
+	(*DescribeFilesRequest)(nil),      // 32: kith.v1.DescribeFilesRequest
+	(*DescribeAppFilesRequest)(nil),   // 33: kith.v1.DescribeAppFilesRequest
+	(*DescribeFilesResponse)(nil),     // 34: kith.v1.DescribeFilesResponse
+	(*UseFileRequest)(nil),            // 35: kith.v1.UseFileRequest
+	(*UseFileResponse)(nil),           // 36: kith.v1.UseFileResponse
+	(*FileCopiedRequest)(nil),         // 37: kith.v1.FileCopiedRequest
+	(*FileCopiedResponse)(nil),        // 38: kith.v1.FileCopiedResponse
+	(*ExpireFileRequest)(nil),         // 39: kith.v1.ExpireFileRequest
+	(*ExpireFileResponse)(nil),        // 40: kith.v1.ExpireFileResponse
+	(*ReviewFilesRequest)(nil),        // 41: kith.v1.ReviewFilesRequest
+	(*ReviewFilesResponse)(nil),       // 42: kith.v1.ReviewFilesResponse
+	(*LocateFileRequest)(nil),         // 43: kith.v1.LocateFileRequest
+	(*LocateFileResponse)(nil),        // 44: kith.v1.LocateFileResponse
+	(*FindFileRequest)(nil),           // 45: kith.v1.FindFileRequest
+	(*CheckAttachmentRequest)(nil),    // 46: kith.v1.CheckAttachmentRequest
+	(*CheckAttachmentResponse)(nil),   // 47: kith.v1.CheckAttachmentResponse
+	(*FindEvidenceFileRequest)(nil),   // 48: kith.v1.FindEvidenceFileRequest
+	(*ShareOwnFileRequest)(nil),       // 49: kith.v1.ShareOwnFileRequest
+	(*ShareEvidenceFileRequest)(nil),  // 50: kith.v1.ShareEvidenceFileRequest
+	(*ShareBlobRequest)(nil),          // 51: kith.v1.ShareBlobRequest
+	(*AttachEvidenceFileRequest)(nil), // 52: kith.v1.AttachEvidenceFileRequest
+	(*ShareFileResponse)(nil),         // 53: kith.v1.ShareFileResponse
+	(*ReserveFilesRequest)(nil),       // 54: kith.v1.ReserveFilesRequest
+	(*ReserveFilesResponse)(nil),      // 55: kith.v1.ReserveFilesResponse
+	(*DetachPageRequest)(nil),         // 56: kith.v1.DetachPageRequest
+	(*DetachPageResponse)(nil),        // 57: kith.v1.DetachPageResponse
+	(*ForgetFilesPageRequest)(nil),    // 58: kith.v1.ForgetFilesPageRequest
+	(*ForgetFilesPageResponse)(nil),   // 59: kith.v1.ForgetFilesPageResponse
+	(*CloseOnceRequest)(nil),          // 60: kith.v1.CloseOnceRequest
+	(*CloseOnceResponse)(nil),         // 61: kith.v1.CloseOnceResponse
+	(*RetainBlobRequest)(nil),         // 62: kith.v1.RetainBlobRequest
+	(*RetainBlobResponse)(nil),        // 63: kith.v1.RetainBlobResponse
+	(*ReleaseBlobRequest)(nil),        // 64: kith.v1.ReleaseBlobRequest
+	(*ReleaseBlobResponse)(nil),       // 65: kith.v1.ReleaseBlobResponse
+	(*GetBlobRequest)(nil),            // 66: kith.v1.GetBlobRequest
+	(*GetBlobResponse)(nil),           // 67: kith.v1.GetBlobResponse
+	(*ObjectReplacement)(nil),         // 68: kith.v1.ObjectReplacement
+	(*ReplaceObjectRequest)(nil),      // 69: kith.v1.ReplaceObjectRequest
+	(*ReplacePartObjectRequest)(nil),  // 70: kith.v1.ReplacePartObjectRequest
+	(*ReplaceObjectResponse)(nil),     // 71: kith.v1.ReplaceObjectResponse
+	(*DiscardedRequest)(nil),          // 72: kith.v1.DiscardedRequest
+	(*DiscardedResponse)(nil),         // 73: kith.v1.DiscardedResponse
+	(*ObjectDeletedRequest)(nil),      // 74: kith.v1.ObjectDeletedRequest
+	(*ObjectDeletedResponse)(nil),     // 75: kith.v1.ObjectDeletedResponse
+	(*FileQuarantined)(nil),           // 76: kith.v1.FileQuarantined
+	(*ObjectDiscarded)(nil),           // 77: kith.v1.ObjectDiscarded
+	(*FileMetadata)(nil),              // 78: kith.v1.FileMetadata
+	(*OwnFile)(nil),                   // 79: kith.v1.OwnFile
+	(*FileSpace)(nil),                 // 80: kith.v1.FileSpace
+	(*MessageFiles)(nil),              // 81: kith.v1.MessageFiles
+	(*OpenedOnce)(nil),                // 82: kith.v1.OpenedOnce
+	(*FileSender)(nil),                // 83: kith.v1.FileSender
+	(*EvidenceFile)(nil),              // 84: kith.v1.EvidenceFile
+	(*IndexedBlob)(nil),               // 85: kith.v1.IndexedBlob
+	(*DiscardedObject)(nil),           // 86: kith.v1.DiscardedObject
+	(*BlobIndexSize)(nil),             // 87: kith.v1.BlobIndexSize
+	(*Event)(nil),                     // 88: kith.v1.Event
 }
 var file_actors_feature_files_files_proto_depIdxs = []int32{
-	7,  // 0: kith.v1.ListFilesResponse.files:type_name -> kith.v1.FileItem
+	8,  // 0: kith.v1.ListFilesResponse.files:type_name -> kith.v1.FileItem
 	1,  // 1: kith.v1.FileItem.state:type_name -> kith.v1.OwnFile.State
 	0,  // 2: kith.v1.FileItem.kind:type_name -> kith.v1.FileMetadata.Kind
-	10, // 3: kith.v1.LinkFileRequest.file:type_name -> kith.v1.FilePlace
-	87, // 4: kith.v1.SharedFilesResponse.events:type_name -> kith.v1.Event
-	78, // 5: kith.v1.UploadResponse.file:type_name -> kith.v1.OwnFile
-	77, // 6: kith.v1.FinishFileRequest.metadata:type_name -> kith.v1.FileMetadata
-	7,  // 7: kith.v1.UnscannedResponse.file:type_name -> kith.v1.FileItem
-	78, // 8: kith.v1.DescribeFilesResponse.files:type_name -> kith.v1.OwnFile
-	10, // 9: kith.v1.LocateFileRequest.file:type_name -> kith.v1.FilePlace
-	77, // 10: kith.v1.LocateFileResponse.metadata:type_name -> kith.v1.FileMetadata
-	77, // 11: kith.v1.ShareBlobRequest.metadata:type_name -> kith.v1.FileMetadata
-	77, // 12: kith.v1.AttachEvidenceFileRequest.metadata:type_name -> kith.v1.FileMetadata
-	67, // 13: kith.v1.ReplaceObjectRequest.replacement:type_name -> kith.v1.ObjectReplacement
-	67, // 14: kith.v1.ReplacePartObjectRequest.replacement:type_name -> kith.v1.ObjectReplacement
+	11, // 3: kith.v1.LinkFileRequest.file:type_name -> kith.v1.FilePlace
+	88, // 4: kith.v1.SharedFilesResponse.events:type_name -> kith.v1.Event
+	79, // 5: kith.v1.UploadResponse.file:type_name -> kith.v1.OwnFile
+	78, // 6: kith.v1.FinishFileRequest.metadata:type_name -> kith.v1.FileMetadata
+	8,  // 7: kith.v1.UnscannedResponse.file:type_name -> kith.v1.FileItem
+	79, // 8: kith.v1.DescribeFilesResponse.files:type_name -> kith.v1.OwnFile
+	11, // 9: kith.v1.LocateFileRequest.file:type_name -> kith.v1.FilePlace
+	78, // 10: kith.v1.LocateFileResponse.metadata:type_name -> kith.v1.FileMetadata
+	78, // 11: kith.v1.ShareBlobRequest.metadata:type_name -> kith.v1.FileMetadata
+	78, // 12: kith.v1.AttachEvidenceFileRequest.metadata:type_name -> kith.v1.FileMetadata
+	68, // 13: kith.v1.ReplaceObjectRequest.replacement:type_name -> kith.v1.ObjectReplacement
+	68, // 14: kith.v1.ReplacePartObjectRequest.replacement:type_name -> kith.v1.ObjectReplacement
 	0,  // 15: kith.v1.FileMetadata.kind:type_name -> kith.v1.FileMetadata.Kind
 	1,  // 16: kith.v1.OwnFile.state:type_name -> kith.v1.OwnFile.State
-	77, // 17: kith.v1.OwnFile.metadata:type_name -> kith.v1.FileMetadata
-	77, // 18: kith.v1.EvidenceFile.metadata:type_name -> kith.v1.FileMetadata
+	78, // 17: kith.v1.OwnFile.metadata:type_name -> kith.v1.FileMetadata
+	78, // 18: kith.v1.EvidenceFile.metadata:type_name -> kith.v1.FileMetadata
 	2,  // 19: kith.v1.Files.Begin:input_type -> kith.v1.BeginFileRequest
 	3,  // 20: kith.v1.Files.BeginAttachment:input_type -> kith.v1.BeginAttachmentRequest
-	5,  // 21: kith.v1.Files.List:input_type -> kith.v1.ListFilesRequest
-	8,  // 22: kith.v1.Files.Delete:input_type -> kith.v1.DeleteFileRequest
-	11, // 23: kith.v1.Files.Link:input_type -> kith.v1.LinkFileRequest
-	13, // 24: kith.v1.Files.Shared:input_type -> kith.v1.SharedFilesRequest
-	15, // 25: kith.v1.Files.Open:input_type -> kith.v1.OpenOnceRequest
-	17, // 26: kith.v1.Files.Openable:input_type -> kith.v1.OpenableRequest
-	19, // 27: kith.v1.Files.Upload:input_type -> kith.v1.UploadRequest
-	21, // 28: kith.v1.Files.Progress:input_type -> kith.v1.FileProgressRequest
-	23, // 29: kith.v1.Files.Finish:input_type -> kith.v1.FinishFileRequest
-	25, // 30: kith.v1.Files.Unscanned:input_type -> kith.v1.UnscannedRequest
-	27, // 31: kith.v1.Files.RecordScan:input_type -> kith.v1.RecordScanRequest
-	29, // 32: kith.v1.Files.Rescan:input_type -> kith.v1.RescanFileRequest
-	31, // 33: kith.v1.Files.Describe:input_type -> kith.v1.DescribeFilesRequest
-	32, // 34: kith.v1.Files.DescribeForApp:input_type -> kith.v1.DescribeAppFilesRequest
-	34, // 35: kith.v1.Files.Use:input_type -> kith.v1.UseFileRequest
-	36, // 36: kith.v1.Files.Copied:input_type -> kith.v1.FileCopiedRequest
-	38, // 37: kith.v1.Files.Expire:input_type -> kith.v1.ExpireFileRequest
-	40, // 38: kith.v1.Files.Review:input_type -> kith.v1.ReviewFilesRequest
-	42, // 39: kith.v1.Files.Locate:input_type -> kith.v1.LocateFileRequest
-	44, // 40: kith.v1.Files.Find:input_type -> kith.v1.FindFileRequest
-	45, // 41: kith.v1.Files.CheckAttachment:input_type -> kith.v1.CheckAttachmentRequest
-	47, // 42: kith.v1.Files.FindEvidence:input_type -> kith.v1.FindEvidenceFileRequest
-	48, // 43: kith.v1.Files.ShareOwn:input_type -> kith.v1.ShareOwnFileRequest
-	49, // 44: kith.v1.Files.ShareEvidence:input_type -> kith.v1.ShareEvidenceFileRequest
-	50, // 45: kith.v1.Files.ShareBlob:input_type -> kith.v1.ShareBlobRequest
-	51, // 46: kith.v1.Files.AttachEvidence:input_type -> kith.v1.AttachEvidenceFileRequest
-	53, // 47: kith.v1.Files.Reserve:input_type -> kith.v1.ReserveFilesRequest
-	55, // 48: kith.v1.Files.DetachPage:input_type -> kith.v1.DetachPageRequest
-	57, // 49: kith.v1.Files.ForgetPage:input_type -> kith.v1.ForgetFilesPageRequest
-	59, // 50: kith.v1.Files.CloseOnce:input_type -> kith.v1.CloseOnceRequest
-	61, // 51: kith.v1.Files.RetainBlob:input_type -> kith.v1.RetainBlobRequest
-	63, // 52: kith.v1.Files.ReleaseBlob:input_type -> kith.v1.ReleaseBlobRequest
-	65, // 53: kith.v1.Files.GetBlob:input_type -> kith.v1.GetBlobRequest
-	68, // 54: kith.v1.Files.ReplaceObject:input_type -> kith.v1.ReplaceObjectRequest
-	69, // 55: kith.v1.Files.ReplacePartObject:input_type -> kith.v1.ReplacePartObjectRequest
-	71, // 56: kith.v1.Files.Discarded:input_type -> kith.v1.DiscardedRequest
-	73, // 57: kith.v1.Files.Deleted:input_type -> kith.v1.ObjectDeletedRequest
+	6,  // 21: kith.v1.Files.List:input_type -> kith.v1.ListFilesRequest
+	9,  // 22: kith.v1.Files.Delete:input_type -> kith.v1.DeleteFileRequest
+	12, // 23: kith.v1.Files.Link:input_type -> kith.v1.LinkFileRequest
+	14, // 24: kith.v1.Files.Shared:input_type -> kith.v1.SharedFilesRequest
+	16, // 25: kith.v1.Files.Open:input_type -> kith.v1.OpenOnceRequest
+	18, // 26: kith.v1.Files.Openable:input_type -> kith.v1.OpenableRequest
+	20, // 27: kith.v1.Files.Upload:input_type -> kith.v1.UploadRequest
+	22, // 28: kith.v1.Files.Progress:input_type -> kith.v1.FileProgressRequest
+	24, // 29: kith.v1.Files.Finish:input_type -> kith.v1.FinishFileRequest
+	26, // 30: kith.v1.Files.Unscanned:input_type -> kith.v1.UnscannedRequest
+	28, // 31: kith.v1.Files.RecordScan:input_type -> kith.v1.RecordScanRequest
+	30, // 32: kith.v1.Files.Rescan:input_type -> kith.v1.RescanFileRequest
+	32, // 33: kith.v1.Files.Describe:input_type -> kith.v1.DescribeFilesRequest
+	33, // 34: kith.v1.Files.DescribeForApp:input_type -> kith.v1.DescribeAppFilesRequest
+	35, // 35: kith.v1.Files.Use:input_type -> kith.v1.UseFileRequest
+	37, // 36: kith.v1.Files.Copied:input_type -> kith.v1.FileCopiedRequest
+	39, // 37: kith.v1.Files.Expire:input_type -> kith.v1.ExpireFileRequest
+	41, // 38: kith.v1.Files.Review:input_type -> kith.v1.ReviewFilesRequest
+	43, // 39: kith.v1.Files.Locate:input_type -> kith.v1.LocateFileRequest
+	45, // 40: kith.v1.Files.Find:input_type -> kith.v1.FindFileRequest
+	46, // 41: kith.v1.Files.CheckAttachment:input_type -> kith.v1.CheckAttachmentRequest
+	48, // 42: kith.v1.Files.FindEvidence:input_type -> kith.v1.FindEvidenceFileRequest
+	49, // 43: kith.v1.Files.ShareOwn:input_type -> kith.v1.ShareOwnFileRequest
+	50, // 44: kith.v1.Files.ShareEvidence:input_type -> kith.v1.ShareEvidenceFileRequest
+	51, // 45: kith.v1.Files.ShareBlob:input_type -> kith.v1.ShareBlobRequest
+	52, // 46: kith.v1.Files.AttachEvidence:input_type -> kith.v1.AttachEvidenceFileRequest
+	54, // 47: kith.v1.Files.Reserve:input_type -> kith.v1.ReserveFilesRequest
+	56, // 48: kith.v1.Files.DetachPage:input_type -> kith.v1.DetachPageRequest
+	58, // 49: kith.v1.Files.ForgetPage:input_type -> kith.v1.ForgetFilesPageRequest
+	60, // 50: kith.v1.Files.CloseOnce:input_type -> kith.v1.CloseOnceRequest
+	62, // 51: kith.v1.Files.RetainBlob:input_type -> kith.v1.RetainBlobRequest
+	64, // 52: kith.v1.Files.ReleaseBlob:input_type -> kith.v1.ReleaseBlobRequest
+	66, // 53: kith.v1.Files.GetBlob:input_type -> kith.v1.GetBlobRequest
+	69, // 54: kith.v1.Files.ReplaceObject:input_type -> kith.v1.ReplaceObjectRequest
+	70, // 55: kith.v1.Files.ReplacePartObject:input_type -> kith.v1.ReplacePartObjectRequest
+	72, // 56: kith.v1.Files.Discarded:input_type -> kith.v1.DiscardedRequest
+	74, // 57: kith.v1.Files.Deleted:input_type -> kith.v1.ObjectDeletedRequest
 	4,  // 58: kith.v1.Files.Begin:output_type -> kith.v1.BeginFileResponse
-	4,  // 59: kith.v1.Files.BeginAttachment:output_type -> kith.v1.BeginFileResponse
-	6,  // 60: kith.v1.Files.List:output_type -> kith.v1.ListFilesResponse
-	9,  // 61: kith.v1.Files.Delete:output_type -> kith.v1.DeleteFileResponse
-	12, // 62: kith.v1.Files.Link:output_type -> kith.v1.LinkFileResponse
-	14, // 63: kith.v1.Files.Shared:output_type -> kith.v1.SharedFilesResponse
-	16, // 64: kith.v1.Files.Open:output_type -> kith.v1.OpenOnceResponse
-	18, // 65: kith.v1.Files.Openable:output_type -> kith.v1.OpenableResponse
-	20, // 66: kith.v1.Files.Upload:output_type -> kith.v1.UploadResponse
-	22, // 67: kith.v1.Files.Progress:output_type -> kith.v1.FileProgressResponse
-	24, // 68: kith.v1.Files.Finish:output_type -> kith.v1.FinishFileResponse
-	26, // 69: kith.v1.Files.Unscanned:output_type -> kith.v1.UnscannedResponse
-	28, // 70: kith.v1.Files.RecordScan:output_type -> kith.v1.RecordScanResponse
-	30, // 71: kith.v1.Files.Rescan:output_type -> kith.v1.RescanFileResponse
-	33, // 72: kith.v1.Files.Describe:output_type -> kith.v1.DescribeFilesResponse
-	33, // 73: kith.v1.Files.DescribeForApp:output_type -> kith.v1.DescribeFilesResponse
-	35, // 74: kith.v1.Files.Use:output_type -> kith.v1.UseFileResponse
-	37, // 75: kith.v1.Files.Copied:output_type -> kith.v1.FileCopiedResponse
-	39, // 76: kith.v1.Files.Expire:output_type -> kith.v1.ExpireFileResponse
-	41, // 77: kith.v1.Files.Review:output_type -> kith.v1.ReviewFilesResponse
-	43, // 78: kith.v1.Files.Locate:output_type -> kith.v1.LocateFileResponse
-	43, // 79: kith.v1.Files.Find:output_type -> kith.v1.LocateFileResponse
-	46, // 80: kith.v1.Files.CheckAttachment:output_type -> kith.v1.CheckAttachmentResponse
-	43, // 81: kith.v1.Files.FindEvidence:output_type -> kith.v1.LocateFileResponse
-	52, // 82: kith.v1.Files.ShareOwn:output_type -> kith.v1.ShareFileResponse
-	52, // 83: kith.v1.Files.ShareEvidence:output_type -> kith.v1.ShareFileResponse
-	52, // 84: kith.v1.Files.ShareBlob:output_type -> kith.v1.ShareFileResponse
-	52, // 85: kith.v1.Files.AttachEvidence:output_type -> kith.v1.ShareFileResponse
-	54, // 86: kith.v1.Files.Reserve:output_type -> kith.v1.ReserveFilesResponse
-	56, // 87: kith.v1.Files.DetachPage:output_type -> kith.v1.DetachPageResponse
-	58, // 88: kith.v1.Files.ForgetPage:output_type -> kith.v1.ForgetFilesPageResponse
-	60, // 89: kith.v1.Files.CloseOnce:output_type -> kith.v1.CloseOnceResponse
-	62, // 90: kith.v1.Files.RetainBlob:output_type -> kith.v1.RetainBlobResponse
-	64, // 91: kith.v1.Files.ReleaseBlob:output_type -> kith.v1.ReleaseBlobResponse
-	66, // 92: kith.v1.Files.GetBlob:output_type -> kith.v1.GetBlobResponse
-	70, // 93: kith.v1.Files.ReplaceObject:output_type -> kith.v1.ReplaceObjectResponse
-	70, // 94: kith.v1.Files.ReplacePartObject:output_type -> kith.v1.ReplaceObjectResponse
-	72, // 95: kith.v1.Files.Discarded:output_type -> kith.v1.DiscardedResponse
-	74, // 96: kith.v1.Files.Deleted:output_type -> kith.v1.ObjectDeletedResponse
+	5,  // 59: kith.v1.Files.BeginAttachment:output_type -> kith.v1.BeginAttachmentResponse
+	7,  // 60: kith.v1.Files.List:output_type -> kith.v1.ListFilesResponse
+	10, // 61: kith.v1.Files.Delete:output_type -> kith.v1.DeleteFileResponse
+	13, // 62: kith.v1.Files.Link:output_type -> kith.v1.LinkFileResponse
+	15, // 63: kith.v1.Files.Shared:output_type -> kith.v1.SharedFilesResponse
+	17, // 64: kith.v1.Files.Open:output_type -> kith.v1.OpenOnceResponse
+	19, // 65: kith.v1.Files.Openable:output_type -> kith.v1.OpenableResponse
+	21, // 66: kith.v1.Files.Upload:output_type -> kith.v1.UploadResponse
+	23, // 67: kith.v1.Files.Progress:output_type -> kith.v1.FileProgressResponse
+	25, // 68: kith.v1.Files.Finish:output_type -> kith.v1.FinishFileResponse
+	27, // 69: kith.v1.Files.Unscanned:output_type -> kith.v1.UnscannedResponse
+	29, // 70: kith.v1.Files.RecordScan:output_type -> kith.v1.RecordScanResponse
+	31, // 71: kith.v1.Files.Rescan:output_type -> kith.v1.RescanFileResponse
+	34, // 72: kith.v1.Files.Describe:output_type -> kith.v1.DescribeFilesResponse
+	34, // 73: kith.v1.Files.DescribeForApp:output_type -> kith.v1.DescribeFilesResponse
+	36, // 74: kith.v1.Files.Use:output_type -> kith.v1.UseFileResponse
+	38, // 75: kith.v1.Files.Copied:output_type -> kith.v1.FileCopiedResponse
+	40, // 76: kith.v1.Files.Expire:output_type -> kith.v1.ExpireFileResponse
+	42, // 77: kith.v1.Files.Review:output_type -> kith.v1.ReviewFilesResponse
+	44, // 78: kith.v1.Files.Locate:output_type -> kith.v1.LocateFileResponse
+	44, // 79: kith.v1.Files.Find:output_type -> kith.v1.LocateFileResponse
+	47, // 80: kith.v1.Files.CheckAttachment:output_type -> kith.v1.CheckAttachmentResponse
+	44, // 81: kith.v1.Files.FindEvidence:output_type -> kith.v1.LocateFileResponse
+	53, // 82: kith.v1.Files.ShareOwn:output_type -> kith.v1.ShareFileResponse
+	53, // 83: kith.v1.Files.ShareEvidence:output_type -> kith.v1.ShareFileResponse
+	53, // 84: kith.v1.Files.ShareBlob:output_type -> kith.v1.ShareFileResponse
+	53, // 85: kith.v1.Files.AttachEvidence:output_type -> kith.v1.ShareFileResponse
+	55, // 86: kith.v1.Files.Reserve:output_type -> kith.v1.ReserveFilesResponse
+	57, // 87: kith.v1.Files.DetachPage:output_type -> kith.v1.DetachPageResponse
+	59, // 88: kith.v1.Files.ForgetPage:output_type -> kith.v1.ForgetFilesPageResponse
+	61, // 89: kith.v1.Files.CloseOnce:output_type -> kith.v1.CloseOnceResponse
+	63, // 90: kith.v1.Files.RetainBlob:output_type -> kith.v1.RetainBlobResponse
+	65, // 91: kith.v1.Files.ReleaseBlob:output_type -> kith.v1.ReleaseBlobResponse
+	67, // 92: kith.v1.Files.GetBlob:output_type -> kith.v1.GetBlobResponse
+	71, // 93: kith.v1.Files.ReplaceObject:output_type -> kith.v1.ReplaceObjectResponse
+	71, // 94: kith.v1.Files.ReplacePartObject:output_type -> kith.v1.ReplaceObjectResponse
+	73, // 95: kith.v1.Files.Discarded:output_type -> kith.v1.DiscardedResponse
+	75, // 96: kith.v1.Files.Deleted:output_type -> kith.v1.ObjectDeletedResponse
 	58, // [58:97] is the sub-list for method output_type
 	19, // [19:58] is the sub-list for method input_type
 	19, // [19:19] is the sub-list for extension type_name
@@ -5228,7 +5284,7 @@ func file_actors_feature_files_files_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_files_files_proto_rawDesc), len(file_actors_feature_files_files_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   85,
+			NumMessages:   86,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -29,6 +29,16 @@ func (m *BeginFileResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 func (m *BeginFileResponse) UnmarshalVT(b []byte) error  { return ProtoMerge(m, b) }
 func (m *BeginFileResponse) CloneVT() *BeginFileResponse { return ProtoClone(m).(*BeginFileResponse) }
 
+func (m *BeginAttachmentResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *BeginAttachmentResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *BeginAttachmentResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *BeginAttachmentResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *BeginAttachmentResponse) CloneVT() *BeginAttachmentResponse {
+	return ProtoClone(m).(*BeginAttachmentResponse)
+}
+
 func (m *ListFilesRequest) SizeVT() int                { return ProtoSize(m) }
 func (m *ListFilesRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
 func (m *ListFilesRequest) MarshalToSizedBufferVT(b []byte) (int, error) {

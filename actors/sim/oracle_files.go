@@ -90,7 +90,7 @@ func (p *fileModel) recordCall(call *entity.Call, reply proto.Message) {
 	case *pb.BeginFileRequest:
 		p.uploads = append(p.uploads, &upload{by: call.Caller, ref: reply.(*pb.BeginFileResponse).Ref, viewOnce: req.Name == "once"})
 	case *pb.BeginAttachmentRequest:
-		p.uploads = append(p.uploads, &upload{by: call.Caller, ref: reply.(*pb.BeginFileResponse).Ref})
+		p.uploads = append(p.uploads, &upload{by: call.Caller, ref: reply.(*pb.BeginAttachmentResponse).Ref})
 	case *pb.FinishFileRequest:
 		complete = req.Ref
 	case *pb.DeleteFileRequest:

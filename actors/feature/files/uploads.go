@@ -43,11 +43,15 @@ func begin(tx *entity.Tx, req *pb.BeginFileRequest) (*pb.BeginFileResponse, erro
 	return &pb.BeginFileResponse{Ref: refOf(tx, tx.Self().ID, space.LastId), Until: f.Due}, nil
 }
 
-func beginAttachment(tx *entity.Tx, req *pb.BeginAttachmentRequest) (*pb.BeginFileResponse, error) {
+func beginAttachment(tx *entity.Tx, req *pb.BeginAttachmentRequest) (*pb.BeginAttachmentResponse, error) {
 	if req.Bytes > trust.MaxAttachmentBytes {
 		return nil, trust.ErrAttachmentTooLarge.With(trust.MaxAttachmentBytes / mib)
 	}
-	return begin(tx, &pb.BeginFileRequest{Bytes: req.Bytes, Name: req.Name, Mime: req.Mime})
+	begun, err := begin(tx, &pb.BeginFileRequest{Bytes: req.Bytes, Name: req.Name, Mime: req.Mime})
+	if err != nil {
+		return nil, err
+	}
+	return &pb.BeginAttachmentResponse{Ref: begun.Ref, Until: begun.Until}, nil
 }
 
 // admit validates a new upload and checks it against the user's and the tenant's limits.

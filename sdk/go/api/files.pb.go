@@ -72,7 +72,7 @@ func (x FileMetadata_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use FileMetadata_Kind.Descriptor instead.
 func (FileMetadata_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{18, 0}
+	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{19, 0}
 }
 
 type OwnFile_State int32
@@ -126,7 +126,7 @@ func (x OwnFile_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use OwnFile_State.Descriptor instead.
 func (OwnFile_State) EnumDescriptor() ([]byte, []int) {
-	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{19, 0}
+	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{20, 0}
 }
 
 type BeginFileRequest struct {
@@ -333,6 +333,59 @@ func (x *BeginFileResponse) GetUntil() int64 {
 	return 0
 }
 
+type BeginAttachmentResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Ref   string                 `protobuf:"bytes,1,opt,name=ref,proto3" json:"ref,omitempty"`
+	// The deadline for completing the upload and using the file, in Unix milliseconds.
+	Until         int64 `protobuf:"varint,2,opt,name=until,proto3" json:"until,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BeginAttachmentResponse) Reset() {
+	*x = BeginAttachmentResponse{}
+	mi := &file_kith_api_v1_files_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BeginAttachmentResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BeginAttachmentResponse) ProtoMessage() {}
+
+func (x *BeginAttachmentResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_kith_api_v1_files_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BeginAttachmentResponse.ProtoReflect.Descriptor instead.
+func (*BeginAttachmentResponse) Descriptor() ([]byte, []int) {
+	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *BeginAttachmentResponse) GetRef() string {
+	if x != nil {
+		return x.Ref
+	}
+	return ""
+}
+
+func (x *BeginAttachmentResponse) GetUntil() int64 {
+	if x != nil {
+		return x.Until
+	}
+	return 0
+}
+
 type ListFilesRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Cursor        string                 `protobuf:"bytes,1,opt,name=cursor,proto3" json:"cursor,omitempty"`
@@ -343,7 +396,7 @@ type ListFilesRequest struct {
 
 func (x *ListFilesRequest) Reset() {
 	*x = ListFilesRequest{}
-	mi := &file_kith_api_v1_files_proto_msgTypes[3]
+	mi := &file_kith_api_v1_files_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -355,7 +408,7 @@ func (x *ListFilesRequest) String() string {
 func (*ListFilesRequest) ProtoMessage() {}
 
 func (x *ListFilesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_files_proto_msgTypes[3]
+	mi := &file_kith_api_v1_files_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -368,7 +421,7 @@ func (x *ListFilesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFilesRequest.ProtoReflect.Descriptor instead.
 func (*ListFilesRequest) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{3}
+	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *ListFilesRequest) GetCursor() string {
@@ -400,7 +453,7 @@ type ListFilesResponse struct {
 
 func (x *ListFilesResponse) Reset() {
 	*x = ListFilesResponse{}
-	mi := &file_kith_api_v1_files_proto_msgTypes[4]
+	mi := &file_kith_api_v1_files_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -412,7 +465,7 @@ func (x *ListFilesResponse) String() string {
 func (*ListFilesResponse) ProtoMessage() {}
 
 func (x *ListFilesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_files_proto_msgTypes[4]
+	mi := &file_kith_api_v1_files_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -425,7 +478,7 @@ func (x *ListFilesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFilesResponse.ProtoReflect.Descriptor instead.
 func (*ListFilesResponse) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{4}
+	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ListFilesResponse) GetFiles() []*FileItem {
@@ -479,7 +532,7 @@ type FileItem struct {
 
 func (x *FileItem) Reset() {
 	*x = FileItem{}
-	mi := &file_kith_api_v1_files_proto_msgTypes[5]
+	mi := &file_kith_api_v1_files_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -491,7 +544,7 @@ func (x *FileItem) String() string {
 func (*FileItem) ProtoMessage() {}
 
 func (x *FileItem) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_files_proto_msgTypes[5]
+	mi := &file_kith_api_v1_files_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -504,7 +557,7 @@ func (x *FileItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileItem.ProtoReflect.Descriptor instead.
 func (*FileItem) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{5}
+	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *FileItem) GetRef() string {
@@ -566,7 +619,7 @@ type DeleteFileRequest struct {
 
 func (x *DeleteFileRequest) Reset() {
 	*x = DeleteFileRequest{}
-	mi := &file_kith_api_v1_files_proto_msgTypes[6]
+	mi := &file_kith_api_v1_files_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -578,7 +631,7 @@ func (x *DeleteFileRequest) String() string {
 func (*DeleteFileRequest) ProtoMessage() {}
 
 func (x *DeleteFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_files_proto_msgTypes[6]
+	mi := &file_kith_api_v1_files_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -591,7 +644,7 @@ func (x *DeleteFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteFileRequest.ProtoReflect.Descriptor instead.
 func (*DeleteFileRequest) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{6}
+	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *DeleteFileRequest) GetRequestId() string {
@@ -616,7 +669,7 @@ type DeleteFileResponse struct {
 
 func (x *DeleteFileResponse) Reset() {
 	*x = DeleteFileResponse{}
-	mi := &file_kith_api_v1_files_proto_msgTypes[7]
+	mi := &file_kith_api_v1_files_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -628,7 +681,7 @@ func (x *DeleteFileResponse) String() string {
 func (*DeleteFileResponse) ProtoMessage() {}
 
 func (x *DeleteFileResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_files_proto_msgTypes[7]
+	mi := &file_kith_api_v1_files_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -641,7 +694,7 @@ func (x *DeleteFileResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteFileResponse.ProtoReflect.Descriptor instead.
 func (*DeleteFileResponse) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{7}
+	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{8}
 }
 
 // A FilePlace identifies a file and the context that gives the caller access to it. Along with `ref`, set:
@@ -667,7 +720,7 @@ type FilePlace struct {
 
 func (x *FilePlace) Reset() {
 	*x = FilePlace{}
-	mi := &file_kith_api_v1_files_proto_msgTypes[8]
+	mi := &file_kith_api_v1_files_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -679,7 +732,7 @@ func (x *FilePlace) String() string {
 func (*FilePlace) ProtoMessage() {}
 
 func (x *FilePlace) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_files_proto_msgTypes[8]
+	mi := &file_kith_api_v1_files_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -692,7 +745,7 @@ func (x *FilePlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FilePlace.ProtoReflect.Descriptor instead.
 func (*FilePlace) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{8}
+	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *FilePlace) GetRef() string {
@@ -746,7 +799,7 @@ type LinkFileRequest struct {
 
 func (x *LinkFileRequest) Reset() {
 	*x = LinkFileRequest{}
-	mi := &file_kith_api_v1_files_proto_msgTypes[9]
+	mi := &file_kith_api_v1_files_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -758,7 +811,7 @@ func (x *LinkFileRequest) String() string {
 func (*LinkFileRequest) ProtoMessage() {}
 
 func (x *LinkFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_files_proto_msgTypes[9]
+	mi := &file_kith_api_v1_files_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -771,7 +824,7 @@ func (x *LinkFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkFileRequest.ProtoReflect.Descriptor instead.
 func (*LinkFileRequest) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{9}
+	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *LinkFileRequest) GetFile() *FilePlace {
@@ -791,7 +844,7 @@ type LinkFileResponse struct {
 
 func (x *LinkFileResponse) Reset() {
 	*x = LinkFileResponse{}
-	mi := &file_kith_api_v1_files_proto_msgTypes[10]
+	mi := &file_kith_api_v1_files_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -803,7 +856,7 @@ func (x *LinkFileResponse) String() string {
 func (*LinkFileResponse) ProtoMessage() {}
 
 func (x *LinkFileResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_files_proto_msgTypes[10]
+	mi := &file_kith_api_v1_files_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -816,7 +869,7 @@ func (x *LinkFileResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkFileResponse.ProtoReflect.Descriptor instead.
 func (*LinkFileResponse) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{10}
+	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *LinkFileResponse) GetPath() string {
@@ -839,7 +892,7 @@ type SharedFilesRequest struct {
 
 func (x *SharedFilesRequest) Reset() {
 	*x = SharedFilesRequest{}
-	mi := &file_kith_api_v1_files_proto_msgTypes[11]
+	mi := &file_kith_api_v1_files_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -851,7 +904,7 @@ func (x *SharedFilesRequest) String() string {
 func (*SharedFilesRequest) ProtoMessage() {}
 
 func (x *SharedFilesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_files_proto_msgTypes[11]
+	mi := &file_kith_api_v1_files_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -864,7 +917,7 @@ func (x *SharedFilesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharedFilesRequest.ProtoReflect.Descriptor instead.
 func (*SharedFilesRequest) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{11}
+	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *SharedFilesRequest) GetConversationId() uint64 {
@@ -899,7 +952,7 @@ type SharedFilesResponse struct {
 
 func (x *SharedFilesResponse) Reset() {
 	*x = SharedFilesResponse{}
-	mi := &file_kith_api_v1_files_proto_msgTypes[12]
+	mi := &file_kith_api_v1_files_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -911,7 +964,7 @@ func (x *SharedFilesResponse) String() string {
 func (*SharedFilesResponse) ProtoMessage() {}
 
 func (x *SharedFilesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_files_proto_msgTypes[12]
+	mi := &file_kith_api_v1_files_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -924,7 +977,7 @@ func (x *SharedFilesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharedFilesResponse.ProtoReflect.Descriptor instead.
 func (*SharedFilesResponse) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{12}
+	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *SharedFilesResponse) GetEvents() []*Event {
@@ -952,7 +1005,7 @@ type OpenOnceRequest struct {
 
 func (x *OpenOnceRequest) Reset() {
 	*x = OpenOnceRequest{}
-	mi := &file_kith_api_v1_files_proto_msgTypes[13]
+	mi := &file_kith_api_v1_files_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -964,7 +1017,7 @@ func (x *OpenOnceRequest) String() string {
 func (*OpenOnceRequest) ProtoMessage() {}
 
 func (x *OpenOnceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_files_proto_msgTypes[13]
+	mi := &file_kith_api_v1_files_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -977,7 +1030,7 @@ func (x *OpenOnceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenOnceRequest.ProtoReflect.Descriptor instead.
 func (*OpenOnceRequest) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{13}
+	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *OpenOnceRequest) GetConversationId() uint64 {
@@ -1011,7 +1064,7 @@ type OpenOnceResponse struct {
 
 func (x *OpenOnceResponse) Reset() {
 	*x = OpenOnceResponse{}
-	mi := &file_kith_api_v1_files_proto_msgTypes[14]
+	mi := &file_kith_api_v1_files_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1023,7 +1076,7 @@ func (x *OpenOnceResponse) String() string {
 func (*OpenOnceResponse) ProtoMessage() {}
 
 func (x *OpenOnceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_files_proto_msgTypes[14]
+	mi := &file_kith_api_v1_files_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1036,7 +1089,7 @@ func (x *OpenOnceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenOnceResponse.ProtoReflect.Descriptor instead.
 func (*OpenOnceResponse) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{14}
+	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *OpenOnceResponse) GetSeconds() uint32 {
@@ -1056,7 +1109,7 @@ type OpenableRequest struct {
 
 func (x *OpenableRequest) Reset() {
 	*x = OpenableRequest{}
-	mi := &file_kith_api_v1_files_proto_msgTypes[15]
+	mi := &file_kith_api_v1_files_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1068,7 +1121,7 @@ func (x *OpenableRequest) String() string {
 func (*OpenableRequest) ProtoMessage() {}
 
 func (x *OpenableRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_files_proto_msgTypes[15]
+	mi := &file_kith_api_v1_files_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1081,7 +1134,7 @@ func (x *OpenableRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenableRequest.ProtoReflect.Descriptor instead.
 func (*OpenableRequest) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{15}
+	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *OpenableRequest) GetConversationId() uint64 {
@@ -1107,7 +1160,7 @@ type OpenableResponse struct {
 
 func (x *OpenableResponse) Reset() {
 	*x = OpenableResponse{}
-	mi := &file_kith_api_v1_files_proto_msgTypes[16]
+	mi := &file_kith_api_v1_files_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1119,7 +1172,7 @@ func (x *OpenableResponse) String() string {
 func (*OpenableResponse) ProtoMessage() {}
 
 func (x *OpenableResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_files_proto_msgTypes[16]
+	mi := &file_kith_api_v1_files_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1132,7 +1185,7 @@ func (x *OpenableResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenableResponse.ProtoReflect.Descriptor instead.
 func (*OpenableResponse) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{16}
+	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *OpenableResponse) GetYes() bool {
@@ -1153,7 +1206,7 @@ type FileQuarantined struct {
 
 func (x *FileQuarantined) Reset() {
 	*x = FileQuarantined{}
-	mi := &file_kith_api_v1_files_proto_msgTypes[17]
+	mi := &file_kith_api_v1_files_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1165,7 +1218,7 @@ func (x *FileQuarantined) String() string {
 func (*FileQuarantined) ProtoMessage() {}
 
 func (x *FileQuarantined) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_files_proto_msgTypes[17]
+	mi := &file_kith_api_v1_files_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1178,7 +1231,7 @@ func (x *FileQuarantined) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileQuarantined.ProtoReflect.Descriptor instead.
 func (*FileQuarantined) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{17}
+	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *FileQuarantined) GetRef() string {
@@ -1197,7 +1250,7 @@ type FileMetadata struct {
 
 func (x *FileMetadata) Reset() {
 	*x = FileMetadata{}
-	mi := &file_kith_api_v1_files_proto_msgTypes[18]
+	mi := &file_kith_api_v1_files_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1209,7 +1262,7 @@ func (x *FileMetadata) String() string {
 func (*FileMetadata) ProtoMessage() {}
 
 func (x *FileMetadata) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_files_proto_msgTypes[18]
+	mi := &file_kith_api_v1_files_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1222,7 +1275,7 @@ func (x *FileMetadata) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileMetadata.ProtoReflect.Descriptor instead.
 func (*FileMetadata) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{18}
+	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{19}
 }
 
 // OwnFile is a namespace for its nested types.
@@ -1234,7 +1287,7 @@ type OwnFile struct {
 
 func (x *OwnFile) Reset() {
 	*x = OwnFile{}
-	mi := &file_kith_api_v1_files_proto_msgTypes[19]
+	mi := &file_kith_api_v1_files_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1246,7 +1299,7 @@ func (x *OwnFile) String() string {
 func (*OwnFile) ProtoMessage() {}
 
 func (x *OwnFile) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_files_proto_msgTypes[19]
+	mi := &file_kith_api_v1_files_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1259,7 +1312,7 @@ func (x *OwnFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnFile.ProtoReflect.Descriptor instead.
 func (*OwnFile) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{19}
+	return file_kith_api_v1_files_proto_rawDescGZIP(), []int{20}
 }
 
 var File_kith_api_v1_files_proto protoreflect.FileDescriptor
@@ -1281,6 +1334,9 @@ const file_kith_api_v1_files_proto_rawDesc = "" +
 	"\x04name\x18\x03 \x01(\tR\x04name\x12\x12\n" +
 	"\x04mime\x18\x04 \x01(\tR\x04mime\";\n" +
 	"\x11BeginFileResponse\x12\x10\n" +
+	"\x03ref\x18\x01 \x01(\tR\x03ref\x12\x14\n" +
+	"\x05until\x18\x02 \x01(\x03R\x05until\"A\n" +
+	"\x17BeginAttachmentResponse\x12\x10\n" +
 	"\x03ref\x18\x01 \x01(\tR\x03ref\x12\x14\n" +
 	"\x05until\x18\x02 \x01(\x03R\x05until\"@\n" +
 	"\x10ListFilesRequest\x12\x16\n" +
@@ -1350,10 +1406,10 @@ const file_kith_api_v1_files_proto_rawDesc = "" +
 	"\tUPLOADING\x10\x00\x12\t\n" +
 	"\x05READY\x10\x01\x12\b\n" +
 	"\x04HELD\x10\x02\x12\v\n" +
-	"\aREFUSED\x10\x032\xe8\x04\n" +
+	"\aREFUSED\x10\x032\xee\x04\n" +
 	"\x05Files\x12F\n" +
-	"\x05Begin\x12\x1d.kith.api.v1.BeginFileRequest\x1a\x1e.kith.api.v1.BeginFileResponse\x12V\n" +
-	"\x0fBeginAttachment\x12#.kith.api.v1.BeginAttachmentRequest\x1a\x1e.kith.api.v1.BeginFileResponse\x12J\n" +
+	"\x05Begin\x12\x1d.kith.api.v1.BeginFileRequest\x1a\x1e.kith.api.v1.BeginFileResponse\x12\\\n" +
+	"\x0fBeginAttachment\x12#.kith.api.v1.BeginAttachmentRequest\x1a$.kith.api.v1.BeginAttachmentResponse\x12J\n" +
 	"\x04List\x12\x1d.kith.api.v1.ListFilesRequest\x1a\x1e.kith.api.v1.ListFilesResponse\"\x03\x90\x02\x01\x12I\n" +
 	"\x06Delete\x12\x1e.kith.api.v1.DeleteFileRequest\x1a\x1f.kith.api.v1.DeleteFileResponse\x12C\n" +
 	"\x04Link\x12\x1c.kith.api.v1.LinkFileRequest\x1a\x1d.kith.api.v1.LinkFileResponse\x12P\n" +
@@ -1376,54 +1432,55 @@ func file_kith_api_v1_files_proto_rawDescGZIP() []byte {
 }
 
 var file_kith_api_v1_files_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_kith_api_v1_files_proto_msgTypes = make([]protoimpl.MessageInfo, 20)
+var file_kith_api_v1_files_proto_msgTypes = make([]protoimpl.MessageInfo, 21)
 var file_kith_api_v1_files_proto_goTypes = []any{
-	(FileMetadata_Kind)(0),         // 0: kith.api.v1.FileMetadata.Kind
-	(OwnFile_State)(0),             // 1: kith.api.v1.OwnFile.State
-	(*BeginFileRequest)(nil),       // 2: kith.api.v1.BeginFileRequest
-	(*BeginAttachmentRequest)(nil), // 3: kith.api.v1.BeginAttachmentRequest
-	(*BeginFileResponse)(nil),      // 4: kith.api.v1.BeginFileResponse
-	(*ListFilesRequest)(nil),       // 5: kith.api.v1.ListFilesRequest
-	(*ListFilesResponse)(nil),      // 6: kith.api.v1.ListFilesResponse
-	(*FileItem)(nil),               // 7: kith.api.v1.FileItem
-	(*DeleteFileRequest)(nil),      // 8: kith.api.v1.DeleteFileRequest
-	(*DeleteFileResponse)(nil),     // 9: kith.api.v1.DeleteFileResponse
-	(*FilePlace)(nil),              // 10: kith.api.v1.FilePlace
-	(*LinkFileRequest)(nil),        // 11: kith.api.v1.LinkFileRequest
-	(*LinkFileResponse)(nil),       // 12: kith.api.v1.LinkFileResponse
-	(*SharedFilesRequest)(nil),     // 13: kith.api.v1.SharedFilesRequest
-	(*SharedFilesResponse)(nil),    // 14: kith.api.v1.SharedFilesResponse
-	(*OpenOnceRequest)(nil),        // 15: kith.api.v1.OpenOnceRequest
-	(*OpenOnceResponse)(nil),       // 16: kith.api.v1.OpenOnceResponse
-	(*OpenableRequest)(nil),        // 17: kith.api.v1.OpenableRequest
-	(*OpenableResponse)(nil),       // 18: kith.api.v1.OpenableResponse
-	(*FileQuarantined)(nil),        // 19: kith.api.v1.FileQuarantined
-	(*FileMetadata)(nil),           // 20: kith.api.v1.FileMetadata
-	(*OwnFile)(nil),                // 21: kith.api.v1.OwnFile
-	(*Event)(nil),                  // 22: kith.api.v1.Event
+	(FileMetadata_Kind)(0),          // 0: kith.api.v1.FileMetadata.Kind
+	(OwnFile_State)(0),              // 1: kith.api.v1.OwnFile.State
+	(*BeginFileRequest)(nil),        // 2: kith.api.v1.BeginFileRequest
+	(*BeginAttachmentRequest)(nil),  // 3: kith.api.v1.BeginAttachmentRequest
+	(*BeginFileResponse)(nil),       // 4: kith.api.v1.BeginFileResponse
+	(*BeginAttachmentResponse)(nil), // 5: kith.api.v1.BeginAttachmentResponse
+	(*ListFilesRequest)(nil),        // 6: kith.api.v1.ListFilesRequest
+	(*ListFilesResponse)(nil),       // 7: kith.api.v1.ListFilesResponse
+	(*FileItem)(nil),                // 8: kith.api.v1.FileItem
+	(*DeleteFileRequest)(nil),       // 9: kith.api.v1.DeleteFileRequest
+	(*DeleteFileResponse)(nil),      // 10: kith.api.v1.DeleteFileResponse
+	(*FilePlace)(nil),               // 11: kith.api.v1.FilePlace
+	(*LinkFileRequest)(nil),         // 12: kith.api.v1.LinkFileRequest
+	(*LinkFileResponse)(nil),        // 13: kith.api.v1.LinkFileResponse
+	(*SharedFilesRequest)(nil),      // 14: kith.api.v1.SharedFilesRequest
+	(*SharedFilesResponse)(nil),     // 15: kith.api.v1.SharedFilesResponse
+	(*OpenOnceRequest)(nil),         // 16: kith.api.v1.OpenOnceRequest
+	(*OpenOnceResponse)(nil),        // 17: kith.api.v1.OpenOnceResponse
+	(*OpenableRequest)(nil),         // 18: kith.api.v1.OpenableRequest
+	(*OpenableResponse)(nil),        // 19: kith.api.v1.OpenableResponse
+	(*FileQuarantined)(nil),         // 20: kith.api.v1.FileQuarantined
+	(*FileMetadata)(nil),            // 21: kith.api.v1.FileMetadata
+	(*OwnFile)(nil),                 // 22: kith.api.v1.OwnFile
+	(*Event)(nil),                   // 23: kith.api.v1.Event
 }
 var file_kith_api_v1_files_proto_depIdxs = []int32{
-	7,  // 0: kith.api.v1.ListFilesResponse.files:type_name -> kith.api.v1.FileItem
+	8,  // 0: kith.api.v1.ListFilesResponse.files:type_name -> kith.api.v1.FileItem
 	1,  // 1: kith.api.v1.FileItem.state:type_name -> kith.api.v1.OwnFile.State
 	0,  // 2: kith.api.v1.FileItem.kind:type_name -> kith.api.v1.FileMetadata.Kind
-	10, // 3: kith.api.v1.LinkFileRequest.file:type_name -> kith.api.v1.FilePlace
-	22, // 4: kith.api.v1.SharedFilesResponse.events:type_name -> kith.api.v1.Event
+	11, // 3: kith.api.v1.LinkFileRequest.file:type_name -> kith.api.v1.FilePlace
+	23, // 4: kith.api.v1.SharedFilesResponse.events:type_name -> kith.api.v1.Event
 	2,  // 5: kith.api.v1.Files.Begin:input_type -> kith.api.v1.BeginFileRequest
 	3,  // 6: kith.api.v1.Files.BeginAttachment:input_type -> kith.api.v1.BeginAttachmentRequest
-	5,  // 7: kith.api.v1.Files.List:input_type -> kith.api.v1.ListFilesRequest
-	8,  // 8: kith.api.v1.Files.Delete:input_type -> kith.api.v1.DeleteFileRequest
-	11, // 9: kith.api.v1.Files.Link:input_type -> kith.api.v1.LinkFileRequest
-	13, // 10: kith.api.v1.Files.Shared:input_type -> kith.api.v1.SharedFilesRequest
-	15, // 11: kith.api.v1.Files.Open:input_type -> kith.api.v1.OpenOnceRequest
-	17, // 12: kith.api.v1.Files.Openable:input_type -> kith.api.v1.OpenableRequest
+	6,  // 7: kith.api.v1.Files.List:input_type -> kith.api.v1.ListFilesRequest
+	9,  // 8: kith.api.v1.Files.Delete:input_type -> kith.api.v1.DeleteFileRequest
+	12, // 9: kith.api.v1.Files.Link:input_type -> kith.api.v1.LinkFileRequest
+	14, // 10: kith.api.v1.Files.Shared:input_type -> kith.api.v1.SharedFilesRequest
+	16, // 11: kith.api.v1.Files.Open:input_type -> kith.api.v1.OpenOnceRequest
+	18, // 12: kith.api.v1.Files.Openable:input_type -> kith.api.v1.OpenableRequest
 	4,  // 13: kith.api.v1.Files.Begin:output_type -> kith.api.v1.BeginFileResponse
-	4,  // 14: kith.api.v1.Files.BeginAttachment:output_type -> kith.api.v1.BeginFileResponse
-	6,  // 15: kith.api.v1.Files.List:output_type -> kith.api.v1.ListFilesResponse
-	9,  // 16: kith.api.v1.Files.Delete:output_type -> kith.api.v1.DeleteFileResponse
-	12, // 17: kith.api.v1.Files.Link:output_type -> kith.api.v1.LinkFileResponse
-	14, // 18: kith.api.v1.Files.Shared:output_type -> kith.api.v1.SharedFilesResponse
-	16, // 19: kith.api.v1.Files.Open:output_type -> kith.api.v1.OpenOnceResponse
-	18, // 20: kith.api.v1.Files.Openable:output_type -> kith.api.v1.OpenableResponse
+	5,  // 14: kith.api.v1.Files.BeginAttachment:output_type -> kith.api.v1.BeginAttachmentResponse
+	7,  // 15: kith.api.v1.Files.List:output_type -> kith.api.v1.ListFilesResponse
+	10, // 16: kith.api.v1.Files.Delete:output_type -> kith.api.v1.DeleteFileResponse
+	13, // 17: kith.api.v1.Files.Link:output_type -> kith.api.v1.LinkFileResponse
+	15, // 18: kith.api.v1.Files.Shared:output_type -> kith.api.v1.SharedFilesResponse
+	17, // 19: kith.api.v1.Files.Open:output_type -> kith.api.v1.OpenOnceResponse
+	19, // 20: kith.api.v1.Files.Openable:output_type -> kith.api.v1.OpenableResponse
 	13, // [13:21] is the sub-list for method output_type
 	5,  // [5:13] is the sub-list for method input_type
 	5,  // [5:5] is the sub-list for extension type_name
@@ -1443,7 +1500,7 @@ func file_kith_api_v1_files_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_kith_api_v1_files_proto_rawDesc), len(file_kith_api_v1_files_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   20,
+			NumMessages:   21,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

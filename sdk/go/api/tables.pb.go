@@ -965,7 +965,7 @@ var FilesBegin = Method[BeginFileRequest, BeginFileResponse]{MethodInfo{Name: "F
 
 // FilesBeginAttachment is like Begin, for a file of up to 10 MiB to attach to a report, an appeal or a request. Users
 // can call it and upload the file even while they are suspended.
-var FilesBeginAttachment = Method[BeginAttachmentRequest, BeginFileResponse]{MethodInfo{Name: "Files.BeginAttachment", Always: true}}
+var FilesBeginAttachment = Method[BeginAttachmentRequest, BeginAttachmentResponse]{MethodInfo{Name: "Files.BeginAttachment", Always: true}}
 
 // FilesList returns a page of the caller's files, newest first, along with the caller's storage usage and
 // limits.

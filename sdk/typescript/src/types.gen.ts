@@ -951,7 +951,7 @@ export interface Methods {
    * BeginAttachment is like Begin, for a file of up to 10 MiB to attach to a report, an appeal or a request. Users
    * can call it and upload the file even while they are suspended.
    */
-  'Files.BeginAttachment': [BeginAttachmentRequest, BeginFileResponse];
+  'Files.BeginAttachment': [BeginAttachmentRequest, BeginAttachmentResponse];
   /**
    * List returns a page of the caller's files, newest first, along with the caller's storage usage and
    * limits.
@@ -8858,6 +8858,12 @@ export interface BeginAttachmentRequest {
 }
 
 export interface BeginFileResponse {
+  ref?: string;
+  /** The deadline for completing the upload and using the file, in Unix milliseconds. */
+  until?: number;
+}
+
+export interface BeginAttachmentResponse {
   ref?: string;
   /** The deadline for completing the upload and using the file, in Unix milliseconds. */
   until?: number;

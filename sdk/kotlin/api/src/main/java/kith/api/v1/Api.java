@@ -1266,8 +1266,8 @@ public final class Api {
     }
 
     /** Files.BeginAttachment is like Begin, for a file of up to 10 MiB to attach to a report, an appeal or a request. Users can call it and upload the file even while they are suspended. */
-    public static Method<BeginAttachmentRequest, BeginFileResponse> beginAttachment() {
-      return new Method<>("Files.BeginAttachment", BeginAttachmentRequest.getDefaultInstance(), BeginFileResponse.getDefaultInstance(), Method.Always, 1, 0);
+    public static Method<BeginAttachmentRequest, BeginAttachmentResponse> beginAttachment() {
+      return new Method<>("Files.BeginAttachment", BeginAttachmentRequest.getDefaultInstance(), BeginAttachmentResponse.getDefaultInstance(), Method.Always, 1, 0);
     }
 
     /** Files.List returns a page of the caller's files, newest first, along with the caller's storage usage and limits. */
