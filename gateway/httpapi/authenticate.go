@@ -54,14 +54,10 @@ func (s *Server) withAuth(next HandlerFunc) HandlerFunc {
 func (s *Server) withActivity(next HandlerFunc) HandlerFunc {
 	return func(x *Exchange) *Problem {
 		p := next(x)
-		x.RecordUse(x.Caller)
+		s.activity.Record(x.Caller)
 		return p
 	}
 }
-
-// RecordUse counts the request as use of an account, which postpones its deletion for inactivity. Routes need it only
-// for an account other than x.Caller.
-func (x *Exchange) RecordUse(user entity.Caller) { x.server.activity.Record(user) }
 
 // maxRegistrations limits the cache of registered devices to about 4 MB. Registration is idempotent, so an
 // eviction costs only one extra call to the user's entity.

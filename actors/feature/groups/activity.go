@@ -37,7 +37,8 @@ func activityItems(v *entity.View, me *pb.Member, req *pb.GroupActivityRequest, 
 			if key.Seq < in.From || key.Seq <= max(req.After, me.HiddenThrough) {
 				break
 			}
-			if resp.More = len(resp.Items) == limit; resp.More {
+			if len(resp.Items) == limit {
+				resp.More = true
 				return resp
 			}
 			item := &pb.GroupActivity{Seq: key.Seq, At: row.At, Kind: row.Kind, By: conversation.Name(v, row.By), Others: row.Others, Name: row.Name}
@@ -54,11 +55,12 @@ func activityItems(v *entity.View, me *pb.Member, req *pb.GroupActivityRequest, 
 }
 
 // redactMinors removes the users that me may not list, because comparing the join lines with the member list would
-// identify them as minors. An item that is left without a subject keeps only its position, which paging needs.
+// identify them as minors. An item about only such users keeps just its seq, which clients need to request the next page.
 func redactMinors(v entity.Viewer, me *pb.Member, items []*pb.GroupActivity) {
 	var ids []string
 	for _, item := range items {
-		ids = append(append(ids, item.By), item.UserIds...)
+		ids = append(ids, item.By)
+		ids = append(ids, item.UserIds...)
 	}
 	slices.Sort(ids)
 	ids = slices.DeleteFunc(slices.Compact(ids), func(id string) bool { return id == "" || entity.IsAutomated(id) })
