@@ -59,6 +59,7 @@ var imports = map[string]string{
 	"actors/featuretest":           "actors/entity actors/pb actors/policy actors/sim",                                                                                                    // Only for tests: no package may import it.
 	"actors/host":                  "actors/entity actors/tenancy actors/pb actors/policy actors/mutant",
 	"actors/invoke":                "actors/entity",
+	"actors/limiter":               "actors/entity",
 	"actors/mutant":                "",
 	"actors/mutant/mutanttest":     "actors/mutant", // Only for tests: no package may import it.
 	"actors/pb":                    "",
@@ -285,6 +286,9 @@ func (c *checker) checkImports() {
 		return
 	}
 	allowed := strings.Fields(imports[c.layer])
+	if slices.Contains(allowed, "actors/entity") {
+		allowed = append(allowed, "actors/limiter") // Any layer that serves callers has something to divide among them.
+	}
 	for _, i := range c.file.Imports {
 		pkg, ours := strings.CutPrefix(importPath(i), module)
 		if importPath(i)+"/" == module {

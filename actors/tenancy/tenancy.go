@@ -13,6 +13,7 @@ import (
 	"sync/atomic"
 
 	"kith/actors/entity"
+	"kith/actors/limiter"
 	"kith/actors/policy"
 )
 
@@ -32,6 +33,7 @@ type Tenant struct {
 	Policy    *policy.Policy
 	Stored    bool   // defined in the store rather than in the configuration file
 	Suspended bool   // clients are rejected, but timers and operator commands still run
+	Developer uint64 // identifies the developer who created it in the portal, or 0
 	Host      string // the tenant's own host name in lower case, or "" if it uses the server's
 	Settings  any    // the remaining settings; only package server knows the type
 
@@ -65,6 +67,7 @@ type Registry struct {
 	mu      sync.Mutex // serializes Update; guards labels
 	labels  int        // number of tenants that were given their own label
 	current atomic.Pointer[snapshot]
+	limiter atomic.Pointer[limiter.Limiter] // created on first use
 }
 
 type snapshot struct {
@@ -129,6 +132,29 @@ func (r *Registry) Policy(number entity.Tenant) *policy.Policy {
 	}
 	return nil
 }
+
+// Limiter returns the limiter that divides the node's shared resources among these tenants. It returns nil, which is a
+// valid Limiter, if r is nil.
+func (r *Registry) Limiter() *limiter.Limiter {
+	if r == nil {
+		return nil
+	}
+	if r.limiter.Load() == nil {
+		r.limiter.CompareAndSwap(nil, limiter.New(r))
+	}
+	return r.limiter.Load()
+}
+
+// Developer returns a tenant's Developer, or 0 if there is no such tenant.
+func (r *Registry) Developer(number entity.Tenant) uint64 {
+	if t := r.Get(number); t != nil {
+		return t.Developer
+	}
+	return 0
+}
+
+// Len returns the number of tenants.
+func (r *Registry) Len() int { return len(r.load().all) }
 
 // All returns the configured tenants and then the stored tenants, each sorted by name. The caller must not
 // modify the slice.

@@ -19,6 +19,7 @@ type exportedTenant struct {
 	Number    entity.Tenant    `json:"number"`
 	Stored    bool             `json:"stored,omitempty"`
 	Suspended bool             `json:"suspended,omitempty"`
+	Developer uint64           `json:"developer,omitempty"`
 	Profile   string           `json:"profile"`
 	Overrides map[string]int64 `json:"overrides,omitempty"`
 	Audience  string           `json:"audience,omitempty"`
@@ -32,7 +33,7 @@ func exportTenant(t *tenancy.Tenant) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return json.Marshal(exportedTenant{t.Name, t.Number, t.Stored, t.Suspended, t.Policy.Name, t.Policy.Overrides(), tokens.Audience, keys})
+	return json.Marshal(exportedTenant{t.Name, t.Number, t.Stored, t.Suspended, t.Developer, t.Policy.Name, t.Policy.Overrides(), tokens.Audience, keys})
 }
 
 // gatewayTenant is the type of tenancy.Tenant.Settings on a gateway.
@@ -91,7 +92,10 @@ func (g *Gateway) importTenant(text []byte) (*tenancy.Tenant, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &tenancy.Tenant{Name: e.Name, Number: e.Number, Policy: pol, Stored: e.Stored, Suspended: e.Suspended, Settings: gatewayTenant{text, tokens}}, nil
+	return &tenancy.Tenant{
+		Name: e.Name, Number: e.Number, Policy: pol, Stored: e.Stored, Suspended: e.Suspended, Developer: e.Developer,
+		Settings: gatewayTenant{text, tokens},
+	}, nil
 }
 
 // gatewayVerifier implements session.Verifier and session.RemoteVerifier.

@@ -49,6 +49,7 @@ type StoredTenant struct {
 	Name       string
 	Number     entity.Tenant // never reused
 	Suspended  bool
+	Owner      string             // the user ID of the developer who created it in the portal, or ""
 	Settings   config.Tenant      // validated, and without file paths
 	SigningKey ed25519.PrivateKey // must derive from Number, because names can be reused
 	Keys       []auth.Key         // accepted in addition to the signing key
@@ -88,6 +89,9 @@ func (n *Node) buildStoredTenant(s *StoredTenant, removed []entity.Tenant) (*ten
 	}
 	t := &tenancy.Tenant{Name: s.Name, Number: s.Number, Policy: &settings.Policy, Stored: true, Suspended: s.Suspended, Settings: &tenantSettings{Tenant: settings}}
 	t.Org, t.App, t.ClientID = s.Org, s.App, s.ClientID
+	if s.Owner != "" {
+		t.Developer = entity.UserNumber(0, s.Owner)
+	}
 	key, keys := s.SigningKey, slices.Clone(s.Keys)
 	// A token without a key id can match only one key per algorithm, and the tenant's own has priority.
 	if !slices.ContainsFunc(keys, func(k auth.Key) bool { return k.ID == "" && k.Algorithm == auth.EdDSA }) {

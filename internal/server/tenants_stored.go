@@ -164,7 +164,7 @@ func (n *Node) decodeTenant(row *pb.StoredTenant) (StoredTenant, error) {
 		keys[i].MinIssued = time.UnixMilli(row.CreatedAt).Unix()
 	}
 	return StoredTenant{
-		Org: row.Org, App: row.App, ClientID: row.ClientId,
+		Org: row.Org, App: row.App, ClientID: row.ClientId, Owner: row.Owner,
 		Name: row.Name, Number: entity.Tenant(row.Number), Suspended: row.State == pb.StoredTenant_SUSPENDED,
 		Settings: settings, Keys: keys, SigningKey: ed25519.NewKeyFromSeed(deriveKey(k, "tokens")),
 	}, err
