@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"kith/actors/entity"
 )
@@ -121,8 +122,8 @@ func TestQueue_ServesRoundRobinAtEachLevel(t *testing.T) {
 		if want := []Party{victim, secondApp, victim, neighbor, secondApp, flood, flood}; !slices.Equal(served, want) {
 			t.Errorf("served %v, want %v", served, want)
 		}
-		if q.idle != 1 || len(q.turns) != 0 {
-			t.Errorf("idle = %d and turns = %v, want 1 and none", q.idle, q.turns)
+		if q.workers.used != 0 || len(q.turns) != 0 {
+			t.Errorf("%d workers are busy and turns = %v, want none", q.workers.used, q.turns)
 		}
 	})
 }
@@ -139,8 +140,49 @@ func TestQueue_CanceledWaiterLeaves(t *testing.T) {
 		t.Errorf("Acquire = %v, want %v", err, entity.ErrServerOverloaded)
 	}
 	release()
-	if q.idle != 1 || q.pool.Stats().Used != 0 {
-		t.Errorf("idle = %d and used = %d, want 1 and 0", q.idle, q.pool.Stats().Used)
+	if q.workers.used != 0 || q.calls.used != 0 {
+		t.Errorf("%d workers are busy and %d calls remain, want none", q.workers.used, q.calls.used)
+	}
+}
+
+func TestQueue_KeepsWorkersForOthers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		q := New(cloud).NewQueue(Config{Capacity: 1024}, 16)
+		for _, party := range parties(20, false, 11, 12, 13, 14, 15) {
+			go func() {
+				_ = q.Do(t.Context(), party, func() error { // The waiting calls fail when the test ends.
+					<-t.Context().Done()
+					return nil
+				})
+			}()
+		}
+		synctest.Wait()
+		if busy := q.workers.Stats().Used; busy != 6 {
+			t.Errorf("one developer occupies %d of 16 workers, want 6", busy)
+		}
+		if err := q.Do(t.Context(), Party{Tenant: 21, Account: 1}, func() error { return nil }); err != nil {
+			t.Errorf("another developer's call failed: %v", err)
+		}
+	})
+}
+
+func TestRate_LightUserPassesDuringFlood(t *testing.T) {
+	r := New(cloud).NewRate(Config{Capacity: 100_000})
+	flooders, victim := parties(10, false, 1), Party{Tenant: 1, Account: 1}
+	now, passed := time.Unix(1000, 0), 0
+	for range 3000 {
+		now = now.Add(time.Millisecond)
+		for _, party := range flooders {
+			if r.Allow(party, 40, now) {
+				passed += 40
+			}
+		}
+		if !r.Allow(victim, 2, now) {
+			t.Fatalf("the victim was limited at %v", now)
+		}
+	}
+	if passed < 100_000 || passed > 300_000 {
+		t.Errorf("the flood passed %d units in 3 seconds, want 100,000 to 300,000", passed)
 	}
 }
 

@@ -15,6 +15,8 @@ type Config struct {
 	Capacity int64
 	// PerAccount, if positive, limits each account or visitor even if the pool is otherwise empty.
 	PerAccount int64
+	// WorkersPerAccount, if positive, limits the workers of a Queue that each account or visitor occupies.
+	WorkersPerAccount int64
 	// ErrFull is returned if the whole pool is in use. The default is entity.ErrServerOverloaded.
 	ErrFull *entity.Error
 	// ErrShare is returned if the party has used up its share. The default is ErrShareExceeded.
@@ -53,58 +55,95 @@ type key struct {
 	level  level
 }
 
-// A path lists a party's keys from the top level down, without the levels that do not apply to it.
-type path struct {
-	keys [levelCount]key
-	len  int
+// A holder is a Party with its place in the hierarchy. A Lease keeps it, so that it releases the same keys even if
+// the tenants have changed.
+type holder struct {
+	account, developer    uint64
+	tenant                entity.Tenant
+	anonymous, onlyTenant bool
 }
 
-func (p *path) add(k key) {
-	p.keys[p.len] = k
-	p.len++
+// A path is room for a holder's keys.
+type path [levelCount]key
+
+// keys returns the holder's keys from the top level down, without the levels that do not apply to it.
+func (h holder) keys(buffer *path) []key {
+	keys := buffer[:0]
+	if h.developer != 0 {
+		keys = append(keys, key{level: levelDeveloper, id: h.developer})
+	}
+	if !h.onlyTenant {
+		keys = append(keys, key{level: levelTenant, tenant: h.tenant})
+	}
+	if h.anonymous && h.tenant != 0 {
+		keys = append(keys, key{level: levelVisitors, tenant: h.tenant})
+	}
+	if h.account != 0 {
+		keys = append(keys, key{level: levelAccount, tenant: h.tenant, id: h.account})
+	}
+	return keys
 }
 
-func (p *path) all() []key { return p.keys[:p.len] }
-
-// A Lease is a number of units that a party has taken from a Pool. The zero Lease holds nothing.
+// A Lease is a number of units that a party has taken from a Pool. The zero Lease holds nothing. A Lease is not safe
+// for concurrent use, and only one copy of it may be used.
 type Lease struct {
-	pool  *Pool
-	path  path
-	units int64
+	pool   *Pool
+	holder holder
+	units  int64
 }
 
 // Take charges units to a party, or returns Config.ErrFull or Config.ErrShare. It never waits. Release the lease when
 // the units are no longer in use.
 func (p *Pool) Take(party Party, units int64) (Lease, error) {
-	lease := Lease{pool: p, path: p.pathOf(party), units: units}
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if err := p.check(&lease.path, units); err != nil {
-		p.rejected++
-		return Lease{}, err
-	}
-	p.add(&lease.path, units)
-	return lease, nil
+	lease := p.EmptyLease(party)
+	err := lease.Resize(units)
+	return lease, err
 }
 
-// Release returns the lease's units to its pool. Further calls on the same Lease do nothing, but a copy must not be
-// released too. It is not safe for concurrent use.
-func (l *Lease) Release() {
-	p := l.pool
-	if p == nil {
-		return
+// EmptyLease returns a lease of no units, which Resize can enlarge.
+func (p *Pool) EmptyLease(party Party) Lease {
+	h := holder{account: party.Account, tenant: party.Tenant, anonymous: party.Anonymous}
+	if p.tenants != nil && party.Tenant != 0 {
+		h.developer = p.tenants.Developer(party.Tenant)
+		h.onlyTenant = p.tenants.Len() == 1
 	}
-	l.pool = nil
+	return Lease{pool: p, holder: h}
+}
+
+// Units returns the size of the lease.
+func (l *Lease) Units() int64 { return l.units }
+
+// Resize changes the size of the lease. If it cannot grow, it keeps its size, and Resize fails like Pool.Take.
+func (l *Lease) Resize(units int64) error {
+	change := units - l.units
+	if change == 0 {
+		return nil
+	}
+	var buffer path
+	p, keys := l.pool, l.holder.keys(&buffer)
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.add(&l.path, -l.units)
+	if change > 0 {
+		if err := p.check(keys, change); err != nil {
+			p.rejected++
+			return err
+		}
+	}
+	p.add(keys, change)
+	l.units = units
+	return nil
+}
+
+// Release returns all of the lease's units to its pool. It is idempotent.
+func (l *Lease) Release() {
+	_ = l.Resize(0) // Shrinking cannot fail.
 }
 
 // Stats describes the state of a pool.
 type Stats struct {
 	Config
 	Used     int64 // units in use
-	Rejected int64 // calls of Take that failed since the pool was created
+	Rejected int64 // requests for units that failed since the pool was created
 }
 
 // Stats returns the pool's current state.
@@ -114,31 +153,18 @@ func (p *Pool) Stats() Stats {
 	return Stats{Config: p.cfg, Used: p.used, Rejected: p.rejected}
 }
 
-func (p *Pool) pathOf(party Party) (to path) {
-	onlyTenant := false
-	if p.tenants != nil && party.Tenant != 0 {
-		onlyTenant = p.tenants.Len() == 1
-		if developer := p.tenants.Developer(party.Tenant); developer != 0 {
-			to.add(key{level: levelDeveloper, id: developer})
-		}
-	}
-	if !onlyTenant {
-		to.add(key{level: levelTenant, tenant: party.Tenant})
-	}
-	if party.Anonymous && party.Tenant != 0 {
-		to.add(key{level: levelVisitors, tenant: party.Tenant})
-	}
-	if party.Account != 0 {
-		to.add(key{level: levelAccount, tenant: party.Tenant, id: party.Account})
-	}
-	return to
+// SetCapacity changes Config.Capacity. Existing leases stay valid.
+func (p *Pool) SetCapacity(units int64) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.cfg.Capacity = units
 }
 
 // check returns an error if a party may not take more units. p.mu must be held.
-func (p *Pool) check(to *path, units int64) error {
+func (p *Pool) check(keys []key, units int64) error {
 	share := Share{Held: p.used, Room: max(0, p.cfg.Capacity-p.used)}
 	isFull := units > share.Room
-	for _, k := range to.all() {
+	for _, k := range keys {
 		share = share.Divide(p.held[k], fractions[k.level])
 		if k.level == levelAccount && p.cfg.PerAccount > 0 {
 			share.Room = min(share.Room, p.cfg.PerAccount-share.Held)
@@ -147,16 +173,16 @@ func (p *Pool) check(to *path, units int64) error {
 	switch {
 	case units <= share.Room:
 		return nil
-	case isFull && (share.Held == 0 || to.len == 0):
+	case isFull && (share.Held == 0 || len(keys) == 0):
 		return cmp.Or(p.cfg.ErrFull, entity.ErrServerOverloaded)
 	}
 	return cmp.Or(p.cfg.ErrShare, ErrShareExceeded)
 }
 
 // add changes what a party holds at every level. p.mu must be held.
-func (p *Pool) add(to *path, units int64) {
+func (p *Pool) add(keys []key, units int64) {
 	p.used += units
-	for _, k := range to.all() {
+	for _, k := range keys {
 		held := p.held[k] + units
 		if held == 0 {
 			delete(p.held, k)

@@ -9,23 +9,24 @@ import (
 	"kith/actors/entity"
 )
 
-// A Queue shares a few workers, such as CPU cores, among all parties. A Pool limits the calls that wait or run, and a
-// free worker serves them round-robin at each level. A party with a long backlog therefore delays another party by
-// only one call per worker. A Queue is safe for concurrent use.
+// A Queue shares workers, such as CPU cores, among all parties. The workers are a Pool, for which calls wait instead
+// of failing. Waiting calls are served round-robin at each level, so a party with a long backlog delays another party
+// by only one call. A Queue is safe for concurrent use.
 type Queue struct {
-	pool *Pool
+	calls *Pool // the calls that wait or run
 
 	mu      sync.Mutex // guards the fields below
-	idle    int        // workers; positive only if no call waits
-	waiting []*waiter
+	workers *Pool      // not shared, so its own mutex is not used
+	waiting []*call
 	turns   map[key]*turn // of the parties with a call that waits or runs
 	clock   uint64        // the latest turn.order
 }
 
-type waiter struct {
-	path  path
-	order uint64        // of arrival
-	ready chan struct{} // closed when the waiter has a worker
+type call struct {
+	keys    []key
+	turns   []*turn       // one for each key
+	arrival uint64        // Queue.clock when the call arrived
+	started chan struct{} // closed when the call has a worker
 }
 
 // A turn is a party's position in the round-robin order.
@@ -36,10 +37,14 @@ type turn struct {
 
 // NewQueue returns a Queue with the given number of workers. cfg.Capacity limits the calls that wait or run.
 func (l *Limiter) NewQueue(cfg Config, workers int) *Queue {
-	return &Queue{pool: l.NewPool(cfg), idle: workers, turns: map[key]*turn{}}
+	return &Queue{
+		calls:   l.NewPool(cfg),
+		workers: NewTenantPool(Config{Capacity: int64(workers), PerAccount: cfg.WorkersPerAccount}),
+		turns:   map[key]*turn{},
+	}
 }
 
-// Do waits for a worker and calls f. If the call is not admitted, it returns an error like Acquire.
+// Do waits for a worker and calls f. If the call gets no worker, Do returns an error like Acquire.
 func (q *Queue) Do(ctx context.Context, party Party, f func() error) error {
 	release, err := q.Acquire(ctx, party)
 	if err != nil {
@@ -52,92 +57,103 @@ func (q *Queue) Do(ctx context.Context, party Party, f func() error) error {
 // Acquire waits for a worker. It fails at once like Pool.Take if the party has too many calls, and returns
 // Config.ErrFull if ctx ends first. Call release to free the worker; further calls do nothing.
 func (q *Queue) Acquire(ctx context.Context, party Party) (release func(), err error) {
-	lease, err := q.pool.Take(party, 1)
+	lease, err := q.calls.Take(party, 1)
 	if err != nil {
 		return nil, err
 	}
-	w := &waiter{path: lease.path, ready: make(chan struct{})}
+	c := &call{keys: lease.holder.keys(new(path)), started: make(chan struct{})}
 	release = sync.OnceFunc(func() {
-		q.leave(w)
+		q.leave(c)
 		lease.Release()
 	})
-	if q.enter(w) {
+	if q.enter(c) {
 		return release, nil
 	}
 	select {
-	case <-w.ready:
+	case <-c.started:
 		return release, nil
 	case <-ctx.Done():
 		release()
-		return nil, cmp.Or(q.pool.cfg.ErrFull, entity.ErrServerOverloaded)
+		return nil, cmp.Or(q.calls.cfg.ErrFull, entity.ErrServerOverloaded)
 	}
 }
 
-// enter adds w to the queue, and reports whether it got a worker at once.
-func (q *Queue) enter(w *waiter) bool {
+// enter adds c to the queue, and reports whether it got a worker at once.
+func (q *Queue) enter(c *call) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.clock++
-	w.order = q.clock
-	for _, k := range w.path.all() {
+	c.arrival = q.clock
+	for _, k := range c.keys {
 		if q.turns[k] == nil {
 			q.turns[k] = &turn{order: q.clock}
 		}
 		q.turns[k].calls++
+		c.turns = append(c.turns, q.turns[k])
 	}
-	if q.idle > 0 {
-		q.idle--
-		return true
+	if !q.canStart(c) {
+		q.waiting = append(q.waiting, c)
+		return false
 	}
-	q.waiting = append(q.waiting, w)
-	return false
+	q.workers.add(c.keys, 1)
+	return true
 }
 
-// leave removes w. If w had a worker, its party moves to the end of the round, and the next waiter gets the worker.
-func (q *Queue) leave(w *waiter) {
+// leave removes c. If c had a worker, its party moves to the end of the round, and waiting calls can start.
+func (q *Queue) leave(c *call) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	index := slices.Index(q.waiting, w)
-	if index >= 0 {
-		q.waiting = slices.Delete(q.waiting, index, index+1)
-	} else {
-		q.moveToEnd(w)
-		q.serveNext()
-	}
-	for _, k := range w.path.all() {
-		q.turns[k].calls--
-		if q.turns[k].calls == 0 {
-			delete(q.turns, k)
+	for i, t := range c.turns {
+		t.calls--
+		if t.calls == 0 {
+			delete(q.turns, c.keys[i])
 		}
 	}
-}
-
-// serveNext gives a free worker to the waiter whose turn it is. q.mu must be held.
-func (q *Queue) serveNext() {
-	if len(q.waiting) == 0 {
-		q.idle++
+	if i := slices.Index(q.waiting, c); i >= 0 {
+		q.waiting = slices.Delete(q.waiting, i, i+1)
 		return
 	}
-	next := slices.MinFunc(q.waiting, q.compare)
-	q.waiting = slices.DeleteFunc(q.waiting, func(w *waiter) bool { return w == next })
-	q.moveToEnd(next)
-	close(next.ready)
-}
-
-// moveToEnd makes w's party the last in the round at every level. q.mu must be held.
-func (q *Queue) moveToEnd(w *waiter) {
-	q.clock++
-	for _, k := range w.path.all() {
-		q.turns[k].order = q.clock
+	q.workers.add(c.keys, -1)
+	q.moveToEnd(c)
+	for i := q.findNext(); i >= 0; i = q.findNext() {
+		next := q.waiting[i]
+		q.waiting = slices.Delete(q.waiting, i, i+1)
+		q.workers.add(next.keys, 1)
+		q.moveToEnd(next)
+		close(next.started)
 	}
 }
 
-// compare orders two waiters by the turns at the first level where their parties differ, and otherwise by arrival.
-func (q *Queue) compare(a, b *waiter) int {
-	for i := range min(a.path.len, b.path.len) {
-		if keyA, keyB := a.path.keys[i], b.path.keys[i]; keyA != keyB {
-			return cmp.Compare(q.turns[keyA].order, q.turns[keyB].order)
+func (q *Queue) canStart(c *call) bool { return q.workers.check(c.keys, 1) == nil }
+
+// findNext returns the index of the first waiting call in round-robin order that can start, or -1.
+func (q *Queue) findNext() int {
+	next := -1
+	if q.workers.used == q.workers.cfg.Capacity {
+		return next
+	}
+	for i, c := range q.waiting {
+		if (next < 0 || c.isBefore(q.waiting[next])) && q.canStart(c) {
+			next = i
 		}
 	}
-	return cmp.Compare(a.order, b.order)
+	return next
+}
+
+// moveToEnd makes c's party the last in the round at every level.
+func (q *Queue) moveToEnd(c *call) {
+	q.clock++
+	for _, t := range c.turns {
+		t.order = q.clock
+	}
+}
+
+// isBefore orders two calls by the turns at the first level where their parties differ, and otherwise by arrival.
+func (c *call) isBefore(other *call) bool {
+	for i := range min(len(c.turns), len(other.turns)) {
+		if c.turns[i] != other.turns[i] {
+			return c.turns[i].order < other.turns[i].order
+		}
+	}
+	return c.arrival < other.arrival
 }
