@@ -41,6 +41,10 @@ func (tx *Tx) ChargeUpload(bytes int64) error {
 	return nil
 }
 
+// ReleaseBudget returns what this entity's user has stored today to the tenant's daily budgets. The user's own
+// budgets stay spent. Users must not be able to cause it, because most of their rows remain on the disk.
+func (tx *Tx) ReleaseBudget() { tx.releasesBudget = true }
+
 // HasWrites reports whether the Step has changed anything so far.
 func (tx *Tx) HasWrites() bool {
 	return len(tx.order)+len(tx.rangeDeletes)+len(tx.logged)+len(tx.tells) > 0

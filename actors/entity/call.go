@@ -1,6 +1,7 @@
 package entity
 
 import (
+	"strconv"
 	"strings"
 	"time"
 
@@ -29,6 +30,9 @@ const (
 	// keyDevice prefixes the Caller.Device of a server key. Tokens cannot forge it, because device ids
 	// cannot contain spaces.
 	keyDevice = "key "
+	// ownedBotDevice and the owner's number form the Caller.Device of a user's bot. Tells, timers and calls between
+	// nodes carry the device, so they all know the owner, even after the bot is deleted.
+	ownedBotDevice = "bot of "
 )
 
 // UserCaller returns the Caller for a user's device. An empty device means that the server acts on the
@@ -44,6 +48,28 @@ func KeyCaller(t Tenant, key, user string) Caller {
 	}
 	return UserCaller(t, user, keyDevice+key)
 }
+
+// BotCaller returns the Caller for a bot's requests. ownerID is empty for a bot of the operator.
+func BotCaller(t Tenant, botID, ownerID string) Caller {
+	if ownerID == "" {
+		return UserCaller(t, botID, "bot-api")
+	}
+	return UserCaller(t, botID, ownedBotDevice+strconv.FormatUint(UserNumber(t, ownerID), 10))
+}
+
+// Account returns the number of the user whose budgets and quotas the caller spends. It is the owner's number
+// for a user's bot, and Number for any other caller.
+func (c Caller) Account() uint64 {
+	owner, ok := strings.CutPrefix(c.Device, ownedBotDevice)
+	if !ok {
+		return c.Number
+	}
+	number, _ := strconv.ParseUint(owner, 10, 64) // Only BotCaller creates such a device.
+	return number
+}
+
+// AccountRef returns the address of the user that Account identifies.
+func (c Caller) AccountRef() Ref { return Ref{c.Tenant, pb.Kind_USER, c.Account()} }
 
 // IsTenant reports whether the caller is a server key acting as the tenant rather than as a user.
 func (c Caller) IsTenant() bool { return c.Number == tenantNumber }

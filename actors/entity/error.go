@@ -4,9 +4,12 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
+	"time"
 
 	"kith/actors/pb"
 )
@@ -73,6 +76,23 @@ func (e *Error) With(values ...any) *Error {
 		return formatParam(label.Text)
 	})
 	return &Error{Code: e.Code, Reason: e.Reason, Params: params, Msg: msg}
+}
+
+// retryAfterParam is the parameter that tells a client how many seconds to wait.
+const retryAfterParam = "retry_after"
+
+// WithRetryAfter returns a copy of e that tells the client when to retry. wait is rounded up to whole seconds.
+func (e *Error) WithRetryAfter(wait time.Duration) *Error {
+	params := map[string]string{}
+	maps.Copy(params, e.Params)
+	params[retryAfterParam] = strconv.Itoa(max(1, int(math.Ceil(wait.Seconds()))))
+	return &Error{Code: e.Code, Reason: e.Reason, Params: params, Msg: e.Msg}
+}
+
+// RetryAfter returns how long the client should wait before it retries, or 0 if the error does not say.
+func (e *Error) RetryAfter() time.Duration {
+	seconds, _ := strconv.Atoi(e.Params[retryAfterParam]) // A missing parameter gives 0.
+	return time.Duration(seconds) * time.Second
 }
 
 // maxParamBytes limits a parameter value, which may repeat the client's input. The longest

@@ -126,9 +126,6 @@ func BotUsername(botID string) string {
 // IsAutomated reports whether a user id is reserved for bots or assistants.
 func IsAutomated(userID string) bool { return IsBot(userID) || IsAssistant(userID) }
 
-// BotCaller returns the Caller for a bot's requests.
-func BotCaller(t Tenant, botID string) Caller { return UserCaller(t, botID, "bot-api") }
-
 // An assistant is a user whose messages a language model writes. It joins conversations like any other
 // user, but its own entity has no rows and receives no tells. This avoids both a central list of its
 // contacts and a bottleneck.

@@ -19,8 +19,9 @@ type Method struct {
 	Name          string  // "Reactions.React"
 	On            pb.Kind // the kind of entity that runs it
 	Internal      bool    // clients cannot call it
-	Frees         bool    // allowed even if the disk is nearly full or the caller is over budget
+	Frees         bool    // allowed even if the disk is nearly full
 	readOnly      bool
+	BudgetExempt  bool          // may store a little even if the caller is over budget
 	Pace          time.Duration // minimum interval between a caller's calls to one entity; 0 for no limit
 	Urgent        bool          // allowed even if the user's other devices have hit the rate limit
 	ReservedBytes int           // bytes of memory that a call may need besides its request
@@ -104,7 +105,8 @@ func describe(rpc protoreflect.MethodDescriptor) (*Method, *pb.Op) {
 		Pace: time.Duration(op.GetPaceMs()) * time.Millisecond, Urgent: op.GetUrgent(), Always: op.GetAlways(), Since: op.GetSince(),
 		ReservedBytes: int(op.GetReservesKib()) << 10, Yields: op.GetYields(), Searches: op.GetSearches(), ExtraRoundTrips: op.GetExtraRoundTrips(),
 		Deferrable: op.GetDeferrable(), Setting: op.GetSetting(), Audit: op.GetAudit(),
-		Gateway: op.GetGateway(), Open: op.GetOpen(), AsUser: cmp.Or(op.GetAsUser(), usual), AsTenant: op.GetAsTenant(),
+		BudgetExempt: op.GetBudgetExempt() || op.GetFrees() || op.GetAlways() || op.GetUrgent(),
+		Gateway:      op.GetGateway(), Open: op.GetOpen(), AsUser: cmp.Or(op.GetAsUser(), usual), AsTenant: op.GetAsTenant(),
 		usernameField: rpc.Input().Fields().ByName(protoreflect.Name(op.GetUsernameField())),
 		Limited:       op.GetLimited(),
 		creates:       op.GetCreates(), page: op.GetPage(), perUser: op.GetPerUser(), state: stateOf(rpc.Input()), numeric: numeric(rpc.Output()),

@@ -73,8 +73,10 @@ type Outcome struct {
 	NextTimer int64 // earliest timer set by the Step, in Unix milliseconds, or 0
 	Swept     []SweepCount
 
-	UploadBytes int64 // see Tx.ChargeUpload
-	Usage       Usage
+	UploadBytes    int64 // see Tx.ChargeUpload
+	Usage          Usage
+	ReleasesBudget bool  // see Tx.ReleaseBudget
+	Fired          *Call // the command that a timer ran
 
 	Asks          []*PendingAsk // if set, the Step was aborted and must rerun with the answers
 	Repeat        bool          // the request was a retry, and Reply is the stored reply
@@ -167,7 +169,7 @@ func (m *Memory) step(r *Registry, c *Call, env Env, first func(*Tx)) Outcome {
 	extra := appendOutbox(m.extra[:0], tx.tells)
 	extra = m.requests.store(m, tx, extra, keeping, req, reply, env)
 	out := Outcome{Reply: reply, Events: tx.events, Signals: tx.signals, Quotas: tx.quotas, Tells: tx.tells, NextTimer: tx.nextTimer, UploadBytes: tx.uploadBytes, Usage: tx.usage}
-	out.Writes = m.applyWrites(tx, extra)
+	out.Writes, out.ReleasesBudget = m.applyWrites(tx, extra), tx.releasesBudget
 	if clear(extra); cap(extra) <= maxExtra {
 		m.extra = extra
 	}

@@ -124,6 +124,7 @@ func (m *Memory) Fire(r *Registry, d *DueTimer, env Env) Outcome {
 		}
 		gone := func(tx *Tx) { tx.dropTimer(d.name) }
 		out := m.step(r, call, env, gone)
+		out.Fired = call
 		if out.Err != nil && out.Err.Code != Overloaded {
 			tx := m.begin(r, call, env)
 			gone(tx)

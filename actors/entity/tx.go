@@ -46,9 +46,10 @@ type Tx struct {
 	emptied   bool    // this Step has deleted all rows of the entity
 	answers   Answers // Env.Answers
 
-	allowance   Allowance // Env.Allowance
-	uploadBytes int64     // charged by this Step
-	usage       Usage
+	allowance      Allowance // Env.Allowance
+	uploadBytes    int64     // charged by this Step
+	releasesBudget bool
+	usage          Usage
 
 	// Inline storage for logged and derived. It avoids allocations, since most Steps emit one event.
 	firstLogged  [1]eventRow

@@ -3004,7 +3004,7 @@ const file_actors_feature_bots_bots_proto_rawDesc = "" +
 	"\vBotCommands\x12/\n" +
 	"\bcommands\x18\x01 \x03(\v2\x13.kith.v1.BotCommandR\bcommands:@\x9a\xb5\x18<\b\x84\b\x1a'to show a bot’s commands and keyboard0\x01@\x01J\x01\x06R\x05scopeX\x01\"^\n" +
 	"\x0fCurrentKeyboard\x12\x10\n" +
-	"\x03seq\x18\x01 \x01(\x04R\x03seq:9\x9a\xb5\x185\b\x85\b\x1a'to show a bot’s commands and keyboard0\x01@\x01J\x01\x02X\x012\xbd\r\n" +
+	"\x03seq\x18\x01 \x01(\x04R\x03seq:9\x9a\xb5\x185\b\x85\b\x1a'to show a bot’s commands and keyboard0\x01@\x01J\x01\x02X\x012\xc0\r\n" +
 	"\x04Bots\x12H\n" +
 	"\x04List\x12\x18.kith.v1.ListBotsRequest\x1a\x19.kith.v1.ListBotsResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12K\n" +
 	"\x03Get\x12\x16.kith.v1.GetBotRequest\x1a\x17.kith.v1.GetBotResponse\"\x13\x8a\xb5\x18\f\b\x01\x12\x06bot_id@\x01\x90\x02\x01\x12V\n" +
@@ -3016,8 +3016,8 @@ const file_actors_feature_bots_bots_proto_rawDesc = "" +
 	"\tDisclosed\x12!.kith.v1.DisclosedMessagesRequest\x1a\".kith.v1.DisclosedMessagesResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12[\n" +
 	"\bRegister\x12\x1b.kith.v1.RegisterBotRequest\x1a\x1c.kith.v1.RegisterBotResponse\"\x14\x8a\xb5\x18\x10\b\x04\x12\busername(\x01@\x01\x12d\n" +
 	"\n" +
-	"CheckOwner\x12\x1d.kith.v1.CheckBotOwnerRequest\x1a\x1e.kith.v1.CheckBotOwnerResponse\"\x17\x8a\xb5\x18\x10\b\x01\x12\bowner_id(\x01@\x01\x90\x02\x01\x12M\n" +
-	"\x04Init\x12\x17.kith.v1.InitBotRequest\x1a\x18.kith.v1.InitBotResponse\"\x12\x8a\xb5\x18\x0e\b\x01\x12\x06bot_id(\x01@\x01\x12Q\n" +
+	"CheckOwner\x12\x1d.kith.v1.CheckBotOwnerRequest\x1a\x1e.kith.v1.CheckBotOwnerResponse\"\x17\x8a\xb5\x18\x10\b\x01\x12\bowner_id(\x01@\x01\x90\x02\x01\x12P\n" +
+	"\x04Init\x12\x17.kith.v1.InitBotRequest\x1a\x18.kith.v1.InitBotResponse\"\x15\x8a\xb5\x18\x11\b\x01\x12\x06bot_id(\x01@\x01\xd8\x01\x01\x12Q\n" +
 	"\bAddOwned\x12\x1b.kith.v1.AddOwnedBotRequest\x1a\x1c.kith.v1.AddOwnedBotResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12T\n" +
 	"\tAddListed\x12\x1c.kith.v1.AddListedBotRequest\x1a\x1d.kith.v1.AddListedBotResponse\"\n" +

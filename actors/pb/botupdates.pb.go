@@ -1443,7 +1443,7 @@ const file_actors_feature_botupdates_botupdates_proto_rawDesc = "" +
 	"\x06MEMBER\x10\x01\x12\x11\n" +
 	"\rADMINISTRATOR\x10\x02\x12\n" +
 	"\n" +
-	"\x06KICKED\x10\x03:5\x9a\xb5\x181\b\x90\b\x1a\x1bto deliver updates to a bot0\x01@\x01J\x01\x06R\x06updateX\x012\xa1\x05\n" +
+	"\x06KICKED\x10\x03:5\x9a\xb5\x181\b\x90\b\x1a\x1bto deliver updates to a bot0\x01@\x01J\x01\x06R\x06updateX\x012\xa4\x05\n" +
 	"\n" +
 	"BotUpdates\x12\\\n" +
 	"\aEnqueue\x12!.kith.v1.EnqueueBotUpdatesRequest\x1a\".kith.v1.EnqueueBotUpdatesResponse\"\n" +
@@ -1452,9 +1452,8 @@ const file_actors_feature_botupdates_botupdates_proto_rawDesc = "" +
 	"\x04Read\x12\x1e.kith.v1.ReadBotUpdatesRequest\x1a\x1f.kith.v1.ReadBotUpdatesResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12^\n" +
 	"\aConfirm\x12!.kith.v1.ConfirmBotUpdatesRequest\x1a\".kith.v1.ConfirmBotUpdatesResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12Y\n" +
 	"\n" +
-	"SetWebhook\x12\x1d.kith.v1.SetBotWebhookRequest\x1a\x1e.kith.v1.SetBotWebhookResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12n\n" +
-	"\rRecordFailure\x12'.kith.v1.RecordBotWebhookFailureRequest\x1a(.kith.v1.RecordBotWebhookFailureResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12[\n" +
+	"SetWebhook\x12\x1d.kith.v1.SetBotWebhookRequest\x1a\x1e.kith.v1.SetBotWebhookResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12q\n" +
+	"\rRecordFailure\x12'.kith.v1.RecordBotWebhookFailureRequest\x1a(.kith.v1.RecordBotWebhookFailureResponse\"\r\x8a\xb5\x18\t\b\x01(\x01@\x01\xd8\x01\x01\x12[\n" +
 	"\bMaintain\x12 .kith.v1.MaintainBotQueueRequest\x1a!.kith.v1.MaintainBotQueueResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01B\x94\x01\xa0\xb6\x18\x01\xaa\xb6\x18|\n" +
 	"\x1bto deliver updates to a bot\x1a=чтобы доставлять боту обновления\"\x1e用于向机器人发送更新Z\x0ekith/actors/pbb\x06proto3"

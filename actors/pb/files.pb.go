@@ -5010,7 +5010,7 @@ const file_actors_feature_files_files_proto_rawDesc = "" +
 	"\rBlobIndexSize\x12\x14\n" +
 	"\x05bytes\x18\x01 \x01(\x04R\x05bytes\x12\x1d\n" +
 	"\n" +
-	"file_bytes\x18\x02 \x01(\x04R\tfileBytes:4\x9a\xb5\x180\b\xa6\x02\x1a%to enforce a tenant’s storage limit0\x03@\x01X\x012\xdf\x1a\n" +
+	"file_bytes\x18\x02 \x01(\x04R\tfileBytes:4\x9a\xb5\x180\b\xa6\x02\x1a%to enforce a tenant’s storage limit0\x03@\x01X\x012\xe5\x1a\n" +
 	"\x05Files\x12H\n" +
 	"\x05Begin\x12\x19.kith.v1.BeginFileRequest\x1a\x1a.kith.v1.BeginFileResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12`\n" +
 	"\x0fBeginAttachment\x12\x1f.kith.v1.BeginAttachmentRequest\x1a .kith.v1.BeginAttachmentResponse\"\n" +
@@ -5022,11 +5022,9 @@ const file_actors_feature_files_files_proto_rawDesc = "" +
 	"\x06Shared\x12\x1b.kith.v1.SharedFilesRequest\x1a\x1c.kith.v1.SharedFilesResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12X\n" +
 	"\x04Open\x12\x18.kith.v1.OpenOnceRequest\x1a\x19.kith.v1.OpenOnceResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12]\n" +
 	"\bOpenable\x12\x18.kith.v1.OpenableRequest\x1a\x19.kith.v1.OpenableResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12H\n" +
-	"\x06Upload\x12\x16.kith.v1.UploadRequest\x1a\x17.kith.v1.UploadResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12S\n" +
-	"\bProgress\x12\x1c.kith.v1.FileProgressRequest\x1a\x1d.kith.v1.FileProgressResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12M\n" +
-	"\x06Finish\x12\x1a.kith.v1.FinishFileRequest\x1a\x1b.kith.v1.FinishFileResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12Q\n" +
+	"\x06Upload\x12\x16.kith.v1.UploadRequest\x1a\x17.kith.v1.UploadResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12V\n" +
+	"\bProgress\x12\x1c.kith.v1.FileProgressRequest\x1a\x1d.kith.v1.FileProgressResponse\"\r\x8a\xb5\x18\t\b\x01(\x01@\x01\xd8\x01\x01\x12P\n" +
+	"\x06Finish\x12\x1a.kith.v1.FinishFileRequest\x1a\x1b.kith.v1.FinishFileResponse\"\r\x8a\xb5\x18\t\b\x01(\x01@\x01\xd8\x01\x01\x12Q\n" +
 	"\tUnscanned\x12\x19.kith.v1.UnscannedRequest\x1a\x1a.kith.v1.UnscannedResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12S\n" +
 	"\n" +
 	"RecordScan\x12\x1a.kith.v1.RecordScanRequest\x1a\x1b.kith.v1.RecordScanResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12O\n" +

@@ -1246,7 +1246,7 @@ func (x *SendEnvelopesRequest) GetConversationId() uint64 {
 type SendEnvelopesResponse struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Missing []*DeviceAddress       `protobuf:"bytes,1,rep,name=missing,proto3" json:"missing,omitempty"` // Addresses that do not exist. Fetch the user's keys again.
-	Full    []*DeviceAddress       `protobuf:"bytes,2,rep,name=full,proto3" json:"full,omitempty"`       // Mailboxes that had no room for an envelope. Try again later.
+	Full    []*DeviceAddress       `protobuf:"bytes,2,rep,name=full,proto3" json:"full,omitempty"`       // Mailboxes that had no room for this sender's envelope. Try again later.
 	// Users who did not get their envelopes, because they must first accept or answer an ordinary message from the
 	// caller. Like a message request, this reveals no block.
 	NeedsRequest  []string `protobuf:"bytes,3,rep,name=needs_request,json=needsRequest,proto3" json:"needs_request,omitempty"`
@@ -1306,13 +1306,14 @@ func (x *SendEnvelopesResponse) GetNeedsRequest() []string {
 }
 
 type DeliverEnvelopesRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	Envelopes     []*OutgoingEnvelope    `protobuf:"bytes,2,rep,name=envelopes,proto3" json:"envelopes,omitempty"`
-	KeysOnly      bool                   `protobuf:"varint,3,opt,name=keys_only,json=keysOnly,proto3" json:"keys_only,omitempty"`
-	Member        bool                   `protobuf:"varint,4,opt,name=member,proto3" json:"member,omitempty"` // With keys_only: whether the recipient is a current member of the conversation.
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	UserId         string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	Envelopes      []*OutgoingEnvelope    `protobuf:"bytes,2,rep,name=envelopes,proto3" json:"envelopes,omitempty"`
+	KeysOnly       bool                   `protobuf:"varint,3,opt,name=keys_only,json=keysOnly,proto3" json:"keys_only,omitempty"`
+	Member         bool                   `protobuf:"varint,4,opt,name=member,proto3" json:"member,omitempty"`                                       // With keys_only: whether the recipient is a current member of the conversation.
+	ConversationId uint64                 `protobuf:"varint,5,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // With keys_only: the conversation that the keys are for.
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *DeliverEnvelopesRequest) Reset() {
@@ -1371,6 +1372,13 @@ func (x *DeliverEnvelopesRequest) GetMember() bool {
 		return x.Member
 	}
 	return false
+}
+
+func (x *DeliverEnvelopesRequest) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
 }
 
 type DeliverEnvelopesResponse struct {
@@ -2031,10 +2039,12 @@ func (x *OneTimeKey) GetKey() *Prekey {
 
 // MailboxState tracks the size of a mailbox. It holds the envelopes numbered acked+1 through last.
 type MailboxState struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Last          uint64                 `protobuf:"varint,1,opt,name=last,proto3" json:"last,omitempty"`
-	Acked         uint64                 `protobuf:"varint,2,opt,name=acked,proto3" json:"acked,omitempty"`
-	Bytes         uint64                 `protobuf:"varint,3,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Last  uint64                 `protobuf:"varint,1,opt,name=last,proto3" json:"last,omitempty"`
+	Acked uint64                 `protobuf:"varint,2,opt,name=acked,proto3" json:"acked,omitempty"`
+	Bytes uint64                 `protobuf:"varint,3,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	// The largest shares. It is empty unless the mailbox is crowded, and does not refer to any envelope.
+	Shares        []*MailboxState_Share `protobuf:"bytes,4,rep,name=shares,proto3" json:"shares,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2088,6 +2098,13 @@ func (x *MailboxState) GetBytes() uint64 {
 		return x.Bytes
 	}
 	return 0
+}
+
+func (x *MailboxState) GetShares() []*MailboxState_Share {
+	if x != nil {
+		return x.Shares
+	}
+	return nil
 }
 
 // An Envelope is encrypted data that a device has not yet acknowledged.
@@ -2319,6 +2336,59 @@ func (x *ReadMailboxResponse_Item) GetPassOnly() bool {
 	return false
 }
 
+// A Share counts what one sender or conversation has added to a crowded mailbox.
+type MailboxState_Share struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Tag           uint32                 `protobuf:"fixed32,1,opt,name=tag,proto3" json:"tag,omitempty"` // A keyed hash of the mailbox, and of the sender or conversation.
+	Bytes         uint64                 `protobuf:"varint,2,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MailboxState_Share) Reset() {
+	*x = MailboxState_Share{}
+	mi := &file_actors_feature_keys_keys_proto_msgTypes[42]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MailboxState_Share) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MailboxState_Share) ProtoMessage() {}
+
+func (x *MailboxState_Share) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_keys_keys_proto_msgTypes[42]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MailboxState_Share.ProtoReflect.Descriptor instead.
+func (*MailboxState_Share) Descriptor() ([]byte, []int) {
+	return file_actors_feature_keys_keys_proto_rawDescGZIP(), []int{37, 0}
+}
+
+func (x *MailboxState_Share) GetTag() uint32 {
+	if x != nil {
+		return x.Tag
+	}
+	return 0
+}
+
+func (x *MailboxState_Share) GetBytes() uint64 {
+	if x != nil {
+		return x.Bytes
+	}
+	return 0
+}
+
 var File_actors_feature_keys_keys_proto protoreflect.FileDescriptor
 
 const file_actors_feature_keys_keys_proto_rawDesc = "" +
@@ -2408,12 +2478,13 @@ const file_actors_feature_keys_keys_proto_rawDesc = "" +
 	"\x15SendEnvelopesResponse\x120\n" +
 	"\amissing\x18\x01 \x03(\v2\x16.kith.v1.DeviceAddressR\amissing\x12*\n" +
 	"\x04full\x18\x02 \x03(\v2\x16.kith.v1.DeviceAddressR\x04full\x12#\n" +
-	"\rneeds_request\x18\x03 \x03(\tR\fneedsRequest\"\xa0\x01\n" +
+	"\rneeds_request\x18\x03 \x03(\tR\fneedsRequest\"\xc9\x01\n" +
 	"\x17DeliverEnvelopesRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x127\n" +
 	"\tenvelopes\x18\x02 \x03(\v2\x19.kith.v1.OutgoingEnvelopeR\tenvelopes\x12\x1b\n" +
 	"\tkeys_only\x18\x03 \x01(\bR\bkeysOnly\x12\x16\n" +
-	"\x06member\x18\x04 \x01(\bR\x06member\"\x99\x01\n" +
+	"\x06member\x18\x04 \x01(\bR\x06member\x12'\n" +
+	"\x0fconversation_id\x18\x05 \x01(\x04R\x0econversationId\"\x99\x01\n" +
 	"\x18DeliverEnvelopesResponse\x12\x18\n" +
 	"\amissing\x18\x01 \x03(\tR\amissing\x12\x12\n" +
 	"\x04full\x18\x02 \x03(\tR\x04full\x12*\n" +
@@ -2463,11 +2534,15 @@ const file_actors_feature_keys_keys_proto_rawDesc = "" +
 	"restoredAt:[\x9a\xb5\x18W\b\xc1\x06\x1a/to let others encrypt messages for your devices*\x0fencryption_keys0\x01@\x01J\x01\bR\aaddressX\x01\"\x84\x01\n" +
 	"\n" +
 	"OneTimeKey\x12!\n" +
-	"\x03key\x18\x01 \x01(\v2\x0f.kith.v1.PrekeyR\x03key:S\x9a\xb5\x18O\b\xc2\x06\x1a/to let others encrypt messages for your devices0\x01@\x01J\x02\b\x06R\aaddressR\x06numberX\x01\"\x98\x01\n" +
+	"\x03key\x18\x01 \x01(\v2\x0f.kith.v1.PrekeyR\x03key:S\x9a\xb5\x18O\b\xc2\x06\x1a/to let others encrypt messages for your devices0\x01@\x01J\x02\b\x06R\aaddressR\x06numberX\x01\"\xfe\x01\n" +
 	"\fMailboxState\x12\x12\n" +
 	"\x04last\x18\x01 \x01(\x04R\x04last\x12\x14\n" +
 	"\x05acked\x18\x02 \x01(\x04R\x05acked\x12\x14\n" +
-	"\x05bytes\x18\x03 \x01(\x04R\x05bytes:H\x9a\xb5\x18D\b\xc3\x06\x1a-to deliver encrypted messages to your devices0\x01@\x01J\x01\bR\aaddressX\x01\"\xbd\x01\n" +
+	"\x05bytes\x18\x03 \x01(\x04R\x05bytes\x123\n" +
+	"\x06shares\x18\x04 \x03(\v2\x1b.kith.v1.MailboxState.ShareR\x06shares\x1a/\n" +
+	"\x05Share\x12\x10\n" +
+	"\x03tag\x18\x01 \x01(\aR\x03tag\x12\x14\n" +
+	"\x05bytes\x18\x02 \x01(\x04R\x05bytes:H\x9a\xb5\x18D\b\xc3\x06\x1a-to deliver encrypted messages to your devices0\x01@\x01J\x01\bR\aaddressX\x01\"\xbd\x01\n" +
 	"\bEnvelope\x12\x12\n" +
 	"\x04body\x18\x01 \x01(\fR\x04body\x12\x10\n" +
 	"\x03day\x18\x02 \x01(\x03R\x03day\x12\x1b\n" +
@@ -2515,7 +2590,7 @@ func file_actors_feature_keys_keys_proto_rawDescGZIP() []byte {
 	return file_actors_feature_keys_keys_proto_rawDescData
 }
 
-var file_actors_feature_keys_keys_proto_msgTypes = make([]protoimpl.MessageInfo, 42)
+var file_actors_feature_keys_keys_proto_msgTypes = make([]protoimpl.MessageInfo, 43)
 var file_actors_feature_keys_keys_proto_goTypes = []any{
 	(*DeviceAddress)(nil),             // 0: kith.v1.DeviceAddress
 	(*Prekey)(nil),                    // 1: kith.v1.Prekey
@@ -2559,6 +2634,7 @@ var file_actors_feature_keys_keys_proto_goTypes = []any{
 	(*EncryptedDialog)(nil),           // 39: kith.v1.EncryptedDialog
 	(*UserKeys_Device)(nil),           // 40: kith.v1.UserKeys.Device
 	(*ReadMailboxResponse_Item)(nil),  // 41: kith.v1.ReadMailboxResponse.Item
+	(*MailboxState_Share)(nil),        // 42: kith.v1.MailboxState.Share
 }
 var file_actors_feature_keys_keys_proto_depIdxs = []int32{
 	40, // 0: kith.v1.UserKeys.devices:type_name -> kith.v1.UserKeys.Device
@@ -2577,39 +2653,40 @@ var file_actors_feature_keys_keys_proto_depIdxs = []int32{
 	41, // 13: kith.v1.ReadMailboxResponse.envelopes:type_name -> kith.v1.ReadMailboxResponse.Item
 	1,  // 14: kith.v1.DeviceKeys.fallback_key:type_name -> kith.v1.Prekey
 	1,  // 15: kith.v1.OneTimeKey.key:type_name -> kith.v1.Prekey
-	3,  // 16: kith.v1.Keys.Status:input_type -> kith.v1.KeyStatusRequest
-	5,  // 17: kith.v1.Keys.SetIdentity:input_type -> kith.v1.SetIdentityRequest
-	7,  // 18: kith.v1.Keys.Publish:input_type -> kith.v1.PublishKeysRequest
-	9,  // 19: kith.v1.Keys.Get:input_type -> kith.v1.GetKeysRequest
-	12, // 20: kith.v1.Keys.Claim:input_type -> kith.v1.ClaimKeysRequest
-	11, // 21: kith.v1.Keys.Lookup:input_type -> kith.v1.LookupKeysRequest
-	15, // 22: kith.v1.Keys.Take:input_type -> kith.v1.TakeKeysRequest
-	17, // 23: kith.v1.Keys.Expire:input_type -> kith.v1.ExpireAddressRequest
-	19, // 24: kith.v1.Keys.AnnouncePage:input_type -> kith.v1.AnnounceAddressesRequest
-	22, // 25: kith.v1.Mailbox.Send:input_type -> kith.v1.SendEnvelopesRequest
-	26, // 26: kith.v1.Mailbox.Read:input_type -> kith.v1.ReadMailboxRequest
-	28, // 27: kith.v1.Mailbox.Ack:input_type -> kith.v1.AckMailboxRequest
-	30, // 28: kith.v1.Mailbox.Pass:input_type -> kith.v1.MailboxPassRequest
-	24, // 29: kith.v1.Mailbox.Deliver:input_type -> kith.v1.DeliverEnvelopesRequest
-	4,  // 30: kith.v1.Keys.Status:output_type -> kith.v1.KeyStatusResponse
-	6,  // 31: kith.v1.Keys.SetIdentity:output_type -> kith.v1.SetIdentityResponse
-	8,  // 32: kith.v1.Keys.Publish:output_type -> kith.v1.PublishKeysResponse
-	10, // 33: kith.v1.Keys.Get:output_type -> kith.v1.GetKeysResponse
-	13, // 34: kith.v1.Keys.Claim:output_type -> kith.v1.ClaimKeysResponse
-	2,  // 35: kith.v1.Keys.Lookup:output_type -> kith.v1.UserKeys
-	16, // 36: kith.v1.Keys.Take:output_type -> kith.v1.TakeKeysResponse
-	18, // 37: kith.v1.Keys.Expire:output_type -> kith.v1.ExpireAddressResponse
-	20, // 38: kith.v1.Keys.AnnouncePage:output_type -> kith.v1.AnnounceAddressesResponse
-	23, // 39: kith.v1.Mailbox.Send:output_type -> kith.v1.SendEnvelopesResponse
-	27, // 40: kith.v1.Mailbox.Read:output_type -> kith.v1.ReadMailboxResponse
-	29, // 41: kith.v1.Mailbox.Ack:output_type -> kith.v1.AckMailboxResponse
-	31, // 42: kith.v1.Mailbox.Pass:output_type -> kith.v1.MailboxPassResponse
-	25, // 43: kith.v1.Mailbox.Deliver:output_type -> kith.v1.DeliverEnvelopesResponse
-	30, // [30:44] is the sub-list for method output_type
-	16, // [16:30] is the sub-list for method input_type
-	16, // [16:16] is the sub-list for extension type_name
-	16, // [16:16] is the sub-list for extension extendee
-	0,  // [0:16] is the sub-list for field type_name
+	42, // 16: kith.v1.MailboxState.shares:type_name -> kith.v1.MailboxState.Share
+	3,  // 17: kith.v1.Keys.Status:input_type -> kith.v1.KeyStatusRequest
+	5,  // 18: kith.v1.Keys.SetIdentity:input_type -> kith.v1.SetIdentityRequest
+	7,  // 19: kith.v1.Keys.Publish:input_type -> kith.v1.PublishKeysRequest
+	9,  // 20: kith.v1.Keys.Get:input_type -> kith.v1.GetKeysRequest
+	12, // 21: kith.v1.Keys.Claim:input_type -> kith.v1.ClaimKeysRequest
+	11, // 22: kith.v1.Keys.Lookup:input_type -> kith.v1.LookupKeysRequest
+	15, // 23: kith.v1.Keys.Take:input_type -> kith.v1.TakeKeysRequest
+	17, // 24: kith.v1.Keys.Expire:input_type -> kith.v1.ExpireAddressRequest
+	19, // 25: kith.v1.Keys.AnnouncePage:input_type -> kith.v1.AnnounceAddressesRequest
+	22, // 26: kith.v1.Mailbox.Send:input_type -> kith.v1.SendEnvelopesRequest
+	26, // 27: kith.v1.Mailbox.Read:input_type -> kith.v1.ReadMailboxRequest
+	28, // 28: kith.v1.Mailbox.Ack:input_type -> kith.v1.AckMailboxRequest
+	30, // 29: kith.v1.Mailbox.Pass:input_type -> kith.v1.MailboxPassRequest
+	24, // 30: kith.v1.Mailbox.Deliver:input_type -> kith.v1.DeliverEnvelopesRequest
+	4,  // 31: kith.v1.Keys.Status:output_type -> kith.v1.KeyStatusResponse
+	6,  // 32: kith.v1.Keys.SetIdentity:output_type -> kith.v1.SetIdentityResponse
+	8,  // 33: kith.v1.Keys.Publish:output_type -> kith.v1.PublishKeysResponse
+	10, // 34: kith.v1.Keys.Get:output_type -> kith.v1.GetKeysResponse
+	13, // 35: kith.v1.Keys.Claim:output_type -> kith.v1.ClaimKeysResponse
+	2,  // 36: kith.v1.Keys.Lookup:output_type -> kith.v1.UserKeys
+	16, // 37: kith.v1.Keys.Take:output_type -> kith.v1.TakeKeysResponse
+	18, // 38: kith.v1.Keys.Expire:output_type -> kith.v1.ExpireAddressResponse
+	20, // 39: kith.v1.Keys.AnnouncePage:output_type -> kith.v1.AnnounceAddressesResponse
+	23, // 40: kith.v1.Mailbox.Send:output_type -> kith.v1.SendEnvelopesResponse
+	27, // 41: kith.v1.Mailbox.Read:output_type -> kith.v1.ReadMailboxResponse
+	29, // 42: kith.v1.Mailbox.Ack:output_type -> kith.v1.AckMailboxResponse
+	31, // 43: kith.v1.Mailbox.Pass:output_type -> kith.v1.MailboxPassResponse
+	25, // 44: kith.v1.Mailbox.Deliver:output_type -> kith.v1.DeliverEnvelopesResponse
+	31, // [31:45] is the sub-list for method output_type
+	17, // [17:31] is the sub-list for method input_type
+	17, // [17:17] is the sub-list for extension type_name
+	17, // [17:17] is the sub-list for extension extendee
+	0,  // [0:17] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_keys_keys_proto_init() }
@@ -2624,7 +2701,7 @@ func file_actors_feature_keys_keys_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_keys_keys_proto_rawDesc), len(file_actors_feature_keys_keys_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   42,
+			NumMessages:   43,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

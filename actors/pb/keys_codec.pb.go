@@ -341,6 +341,16 @@ func (m *MailboxState) MarshalToSizedBufferVT(b []byte) (int, error) { return Pr
 func (m *MailboxState) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
 func (m *MailboxState) CloneVT() *MailboxState                       { return ProtoClone(m).(*MailboxState) }
 
+func (m *MailboxState_Share) SizeVT() int                { return ProtoSize(m) }
+func (m *MailboxState_Share) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *MailboxState_Share) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *MailboxState_Share) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *MailboxState_Share) CloneVT() *MailboxState_Share {
+	return ProtoClone(m).(*MailboxState_Share)
+}
+
 func (m *Envelope) SizeVT() int                                  { return ProtoSize(m) }
 func (m *Envelope) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
 func (m *Envelope) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }

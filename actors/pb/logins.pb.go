@@ -3844,33 +3844,29 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\tNewNumber\x123\n" +
 	"\n" +
 	"credential\x18\x01 \x01(\v2\x13.kith.v1.CredentialR\n" +
-	"credential:V\x9a\xb5\x18R\b\x97\x02\x1a=to change your phone number if you lose access to the old one*\bsecurity0\x01@\x01X\x01J\x04\b\x02\x10\x032\xd9\x12\n" +
+	"credential:V\x9a\xb5\x18R\b\x97\x02\x1a=to change your phone number if you lose access to the old one*\bsecurity0\x01@\x01X\x01J\x04\b\x02\x10\x032\xe8\x12\n" +
 	"\x06Logins\x12V\n" +
 	"\x05Begin\x12\x1c.kith.v1.BeginAttemptRequest\x1a\x1d.kith.v1.BeginAttemptResponse\"\x10\x8a\xb5\x18\f\b\x04\x12\x04name(\x01@\x01\x12J\n" +
 	"\x03Try\x12\x17.kith.v1.TryCodeRequest\x1a\x18.kith.v1.TryCodeResponse\"\x10\x8a\xb5\x18\f\b\x04\x12\x04name(\x01@\x01\x12a\n" +
 	"\bWithdraw\x12\x1f.kith.v1.WithdrawAttemptRequest\x1a .kith.v1.WithdrawAttemptResponse\"\x12\x8a\xb5\x18\x0e\b\x04\x12\x04name(\x010\x01@\x01\x12V\n" +
 	"\x06Holder\x12\x1a.kith.v1.NameHolderRequest\x1a\x1b.kith.v1.NameHolderResponse\"\x13\x8a\xb5\x18\f\b\x04\x12\x04name(\x01@\x01\x90\x02\x01\x12T\n" +
-	"\bIdentify\x12\x1d.kith.v1.IdentifyLoginRequest\x1a\x1b.kith.v1.NameHolderResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12Z\n" +
-	"\x05Claim\x12\x1e.kith.v1.ClaimLoginNameRequest\x1a\x1f.kith.v1.ClaimLoginNameResponse\"\x10\x8a\xb5\x18\f\b\x04\x12\x04name(\x01@\x01\x12X\n" +
+	"\bIdentify\x12\x1d.kith.v1.IdentifyLoginRequest\x1a\x1b.kith.v1.NameHolderResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12]\n" +
+	"\x05Claim\x12\x1e.kith.v1.ClaimLoginNameRequest\x1a\x1f.kith.v1.ClaimLoginNameResponse\"\x13\x8a\xb5\x18\x0f\b\x04\x12\x04name(\x01@\x01\xd8\x01\x01\x12X\n" +
 	"\aRelease\x12\x1b.kith.v1.ReleaseNameRequest\x1a\x1c.kith.v1.ReleaseNameResponse\"\x12\x8a\xb5\x18\x0e\b\x04\x12\x04name(\x010\x01@\x01\x12b\n" +
 	"\x0fSetFormerHolder\x12\x1f.kith.v1.SetFormerHolderRequest\x1a .kith.v1.SetFormerHolderResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12F\n" +
 	"\x03Bar\x12\x17.kith.v1.BarNameRequest\x1a\x18.kith.v1.BarNameResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12X\n" +
 	"\bGetState\x12\x1d.kith.v1.GetLoginStateRequest\x1a\x1e.kith.v1.GetLoginStateResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12S\n" +
 	"\x06Create\x12\x1d.kith.v1.CreateAccountRequest\x1a\x1e.kith.v1.CreateAccountResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12W\n" +
-	"\fSignInDevice\x12\x1c.kith.v1.SignInDeviceRequest\x1a\x1d.kith.v1.SignInDeviceResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12G\n" +
-	"\x06Rotate\x12\x16.kith.v1.RotateRequest\x1a\x17.kith.v1.RotateResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12R\n" +
-	"\aConfirm\x12\x1c.kith.v1.ConfirmLoginRequest\x1a\x1d.kith.v1.ConfirmLoginResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12`\n" +
-	"\x0fStoreCredential\x12\x1f.kith.v1.StoreCredentialRequest\x1a .kith.v1.StoreCredentialResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12W\n" +
+	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12Z\n" +
+	"\fSignInDevice\x12\x1c.kith.v1.SignInDeviceRequest\x1a\x1d.kith.v1.SignInDeviceResponse\"\r\x8a\xb5\x18\t\b\x01(\x01@\x01\xd8\x01\x01\x12G\n" +
+	"\x06Rotate\x12\x16.kith.v1.RotateRequest\x1a\x17.kith.v1.RotateResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12U\n" +
+	"\aConfirm\x12\x1c.kith.v1.ConfirmLoginRequest\x1a\x1d.kith.v1.ConfirmLoginResponse\"\r\x8a\xb5\x18\t\b\x01(\x01@\x01\xd8\x01\x01\x12c\n" +
+	"\x0fStoreCredential\x12\x1f.kith.v1.StoreCredentialRequest\x1a .kith.v1.StoreCredentialResponse\"\r\x8a\xb5\x18\t\b\x01(\x01@\x01\xd8\x01\x01\x12W\n" +
 	"\bNameLost\x12\x1d.kith.v1.LoginNameLostRequest\x1a\x1e.kith.v1.LoginNameLostResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12Q\n" +
 	"\tMayRename\x12\x19.kith.v1.MayRenameRequest\x1a\x1a.kith.v1.MayRenameResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12U\n" +
 	"\x06Remind\x12\x1e.kith.v1.RemindOfDeviceRequest\x1a\x1f.kith.v1.RemindOfDeviceResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12K\n" +
-	"\bAskReset\x12\x18.kith.v1.AskResetRequest\x1a\x19.kith.v1.AskResetResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12K\n" +
+	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12N\n" +
+	"\bAskReset\x12\x18.kith.v1.AskResetRequest\x1a\x19.kith.v1.AskResetResponse\"\r\x8a\xb5\x18\t\b\x01(\x01@\x01\xd8\x01\x01\x12K\n" +
 	"\bEndReset\x12\x18.kith.v1.EndResetRequest\x1a\x19.kith.v1.EndResetResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12Z\n" +
 	"\rTakeNewNumber\x12\x1d.kith.v1.TakeNewNumberRequest\x1a\x1e.kith.v1.TakeNewNumberResponse\"\n" +

@@ -585,7 +585,10 @@ type Op struct {
 	Setting bool `protobuf:"varint,25,opt,name=setting,proto3" json:"setting,omitempty"`
 	// The action, such as "user.suspend", that the audit log records when a server key calls the command as the
 	// tenant. Set it on enforcement that no case or admin log records.
-	Audit         string     `protobuf:"bytes,26,opt,name=audit,proto3" json:"audit,omitempty"`
+	Audit string `protobuf:"bytes,26,opt,name=audit,proto3" json:"audit,omitempty"`
+	// A caller who has used up a daily write budget can still store a little with the command. `frees`, `always`
+	// and `urgent` imply this. Set it if the command signs a user in, or finishes work that was already accepted.
+	BudgetExempt  bool       `protobuf:"varint,27,opt,name=budget_exempt,json=budgetExempt,proto3" json:"budget_exempt,omitempty"`
 	Limited       Op_Limited `protobuf:"varint,35,opt,name=limited,proto3,enum=kith.v1.Op_Limited" json:"limited,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -801,6 +804,13 @@ func (x *Op) GetAudit() string {
 		return x.Audit
 	}
 	return ""
+}
+
+func (x *Op) GetBudgetExempt() bool {
+	if x != nil {
+		return x.BudgetExempt
+	}
+	return false
 }
 
 func (x *Op) GetLimited() Op_Limited {
@@ -1285,7 +1295,7 @@ var File_actors_pb_options_proto protoreflect.FileDescriptor
 
 const file_actors_pb_options_proto_rawDesc = "" +
 	"\n" +
-	"\x17actors/pb/options.proto\x12\akith.v1\x1a google/protobuf/descriptor.proto\"\xb7\a\n" +
+	"\x17actors/pb/options.proto\x12\akith.v1\x1a google/protobuf/descriptor.proto\"\xdc\a\n" +
 	"\x02Op\x12\x1d\n" +
 	"\x02on\x18\x01 \x01(\x0e2\r.kith.v1.KindR\x02on\x12\x0e\n" +
 	"\x02to\x18\x02 \x01(\tR\x02to\x12\x18\n" +
@@ -1315,7 +1325,8 @@ const file_actors_pb_options_proto_rawDesc = "" +
 	"deferrable\x18\x18 \x01(\bR\n" +
 	"deferrable\x12\x18\n" +
 	"\asetting\x18\x19 \x01(\bR\asetting\x12\x14\n" +
-	"\x05audit\x18\x1a \x01(\tR\x05audit\x12-\n" +
+	"\x05audit\x18\x1a \x01(\tR\x05audit\x12#\n" +
+	"\rbudget_exempt\x18\x1b \x01(\bR\fbudgetExempt\x12-\n" +
 	"\alimited\x18# \x01(\x0e2\x13.kith.v1.Op.LimitedR\alimited\">\n" +
 	"\aLimited\x12\x17\n" +
 	"\x13LIMITED_UNSPECIFIED\x10\x00\x12\b\n" +

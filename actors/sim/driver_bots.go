@@ -13,7 +13,8 @@ func (d *driver) planBot() (bot, owner entity.Caller, chat uint64) {
 	tenant, _ := d.w.core.Tenant("east")
 	d.nonce++
 	username := fmt.Sprint("shop", d.nonce, "_bot")
-	bot, owner = entity.BotCaller(tenant, entity.BotPrefix+username), entity.UserCaller(tenant, fmt.Sprint("developer", d.nonce), "phone")
+	owner = entity.UserCaller(tenant, fmt.Sprint("developer", d.nonce), "phone")
+	bot = entity.BotCaller(tenant, entity.BotPrefix+username, "")
 	d.planOwn(entity.KeyCaller(tenant, "shop", ""), &pb.CreateUserRequest{UserId: owner.User})
 	d.pause()
 	d.planOwn(owner, &pb.RegisterBotRequest{Username: username, OwnerId: owner.User, Settings: &pb.BotSettings{Name: "Shop", Inline: true}})

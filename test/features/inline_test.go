@@ -20,7 +20,7 @@ type inlineFixture struct {
 }
 
 func newInlineFixture(t *testing.T) *inlineFixture {
-	f := &inlineFixture{Server: newServer(t).Server, gif: entity.BotCaller(1, "bot~gif_bot"), wiki: entity.BotCaller(1, "bot~wiki_bot")}
+	f := &inlineFixture{Server: newServer(t).Server, gif: entity.BotCaller(1, "bot~gif_bot", ""), wiki: entity.BotCaller(1, "bot~wiki_bot", "")}
 	f.ann, f.bob = f.SignUp("ann"), f.SignUp("bob")
 	for _, bot := range []string{f.gif.User, f.wiki.User} {
 		f.want("", f.ann, &pb.RegisterBotRequest{Username: entity.BotUsername(bot), OwnerId: "ann", Settings: &pb.BotSettings{Name: "Bot", Inline: true}})

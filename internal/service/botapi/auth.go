@@ -46,9 +46,7 @@ func (b *bot) user() *User {
 }
 
 // owner returns the user whose budgets the bot shares. A bot of the operator has its own.
-func (b *bot) owner() entity.Ref {
-	return entity.User(b.caller.Tenant, cmp.Or(b.OwnerId, b.Info.BotId))
-}
+func (b *bot) owner() entity.Ref { return b.caller.AccountRef() }
 
 // A tokenKey is a parsed token, without its secret.
 type tokenKey struct {
@@ -134,7 +132,7 @@ func (s *Service) readBot(ref entity.Ref) (b *bot, active bool, err error) {
 	if loaded.GetBot() == nil {
 		return nil, false, errUnauthorized
 	}
-	b = &bot{Bot: loaded.Bot, caller: entity.BotCaller(ref.Tenant, loaded.Bot.Info.BotId), policy: tenant.Policy, tenantName: tenant.Name}
+	b = &bot{Bot: loaded.Bot, caller: entity.BotCaller(ref.Tenant, loaded.Bot.Info.BotId, loaded.Bot.OwnerId), policy: tenant.Policy, tenantName: tenant.Name}
 	b.caller.Limited = loaded.Limited
 	return b, loaded.Active && !tenant.Suspended, nil
 }

@@ -42,7 +42,7 @@ func (s *Service) CreateBot(caller entity.Caller, req *pb.RegisterBotRequest) (*
 	}
 	// Register has also sent this request as a tell, which covers a crash but may arrive after the bot's first call.
 	id := registered.Init.BotId
-	if _, err := callAs[*pb.InitBotResponse](s, entity.BotCaller(caller.Tenant, id), registered.Init); err != nil {
+	if _, err := callAs[*pb.InitBotResponse](s, entity.BotCaller(caller.Tenant, id, req.OwnerId), registered.Init); err != nil {
 		return nil, err
 	}
 	return &pb.CreateBotResponse{Bot: registered.Init.Bot.Info, Token: formatToken(caller.Tenant, id, secret)}, nil

@@ -964,7 +964,7 @@ type SendEnvelopesResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Addresses that do not exist. Fetch the user's keys again.
 	Missing []*DeviceAddress `protobuf:"bytes,1,rep,name=missing,proto3" json:"missing,omitempty"`
-	// Mailboxes that had no room for an envelope. Try again later.
+	// Mailboxes that had no room for this sender's envelope. Try again later.
 	Full []*DeviceAddress `protobuf:"bytes,2,rep,name=full,proto3" json:"full,omitempty"`
 	// Users who did not get their envelopes, because they must first accept or answer an ordinary message from the
 	// caller. Like a message request, this reveals no block.

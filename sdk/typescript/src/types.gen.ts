@@ -10370,7 +10370,7 @@ export interface SendEnvelopesRequest {
 export interface SendEnvelopesResponse {
   /** Addresses that do not exist. Fetch the user's keys again. */
   missing?: DeviceAddress[];
-  /** Mailboxes that had no room for an envelope. Try again later. */
+  /** Mailboxes that had no room for this sender's envelope. Try again later. */
   full?: DeviceAddress[];
   /**
    * Users who did not get their envelopes, because they must first accept or answer an ordinary message from the
