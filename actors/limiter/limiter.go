@@ -32,9 +32,9 @@ type Party struct {
 	Anonymous bool
 }
 
-// PartyOf returns the party that pays for a caller's requests.
+// PartyOf returns the party that pays for a caller's requests. A bot counts as its owner.
 func PartyOf(c entity.Caller) Party {
-	return Party{Tenant: c.Tenant, Account: c.Number, Anonymous: c.IsAnonymous()}
+	return Party{Tenant: c.Tenant, Account: c.Account(), Anonymous: c.IsAnonymous()}
 }
 
 // Tenants tells a Limiter where a tenant is in the hierarchy.
