@@ -186,8 +186,7 @@ func (a *Activation) run(j *Job) bool {
 		c.throttle.refund(j.call)
 	}
 	if a.budget != nil {
-		a.budget.charge(j, &out, env.Now)
-		a.meterOutcome(j, &out, env.Now)
+		a.account(j, &out, env.Now)
 	}
 	it := commitItem{activation: a, job: j, out: out, at: env.Now.UnixMilli(), rowsRead: a.read.rows, bytesRead: a.read.bytes}
 	if j.asks != nil {

@@ -102,6 +102,9 @@ type Config struct {
 	OtherSets OtherSets
 	// Full, if set, overrides Storage.Low in deciding when to accept only deletions.
 	Full func() bool
+	// Headroom, if set, returns the bytes that the disk can take before it is short of space. The daily write
+	// budgets shrink with it. It is called for every command, so it must be fast.
+	Headroom func() int64
 	// Resolver answers asks to external servers. If nil, all such asks fail.
 	Resolver ExternalResolver
 
@@ -309,7 +312,7 @@ func (c *Core) command(j *Job) (r entity.Result, now bool) {
 	}
 	c.startTimeline(j)
 	switch queued := c.unreleased.Load(); {
-	case c.full() && !call.Method.Frees:
+	case c.full() && !call.Method.Frees && !call.Method.IsEssential():
 		r = c.overloaded(errDiskNearlyFull)
 	case !c.admission.admit(call.Method, queued) || queued >= int64(c.MaxUnreleased) || c.bytes.Load() >= c.MaxUnreleasedBytes:
 		r = c.overloaded(entity.ErrServerOverloaded)

@@ -21,12 +21,12 @@ import (
 var (
 	accountWriteBytes = policy.NewInt("account_daily_write_bytes", 16<<20, policy.Setting[int]{Unit: "bytes", Min: 0, Max: 1 << 50,
 		Profiles: map[string]int{"dev": 0, "bench": 0},
-		About: "limits the bytes that one account's commands write to the store per day (UTC). Zero disables this limit. " +
+		About: "limits the bytes that one account and its bots write to the store per day (UTC). Zero disables this limit. " +
 			"An account never gets more than a quarter of its tenant's budget. 16 MiB is about 100,000 short messages."})
 	tenantWriteBytes = policy.NewInt("tenant_daily_write_bytes", 1<<30, policy.Setting[int]{Unit: "bytes", Min: 0, Max: 1 << 50,
 		Profiles: map[string]int{"dev": 0, "bench": 0},
 		About: "limits the bytes that all accounts and server keys write to the store per day (UTC). Zero means no limit. " +
-			"The last quarter is reserved for accounts that have written little. 1 GiB is several million short messages."})
+			"After three quarters, each account can write only 1/64 of its own budget. The limit shrinks if the disk is short of space. 1 GiB is several million short messages."})
 	accountUploadBytes = policy.NewInt("account_daily_upload_bytes", 1<<30, policy.Setting[int]{Unit: "bytes", Min: 0, Max: 1 << 50,
 		Profiles: map[string]int{"chatters": 4 << 30, "dev": 0, "bench": 0},
 		About: "limits the total size of the uploads that one account starts per day (UTC). Zero disables this limit. " +
@@ -42,11 +42,12 @@ const (
 	// share, and the last share is reserved for light use.
 	tenantShares = 4
 	// lightUseDivisor defines light use as 1/64 of an account's budget: 256 KiB of rows by default.
-	// An attacker then needs a thousand accounts to use up the last share.
 	lightUseDivisor = 64
-	// graceBytes is what an account over budget may still write with each essential method: over a
-	// thousand deletions or blocks. It is per method so that a flood of one leaves the others usable.
-	graceBytes = 512 << 10
+	// headroomShares limits a tenant's daily writes to a quarter of the disk's headroom. As the disk fills, the
+	// tenants and accounts that have written the most are therefore refused first (decision 523).
+	headroomShares = 4
+	// minTenantBytes is the write budget that a tenant keeps on a disk without headroom: 25,000 short messages.
+	minTenantBytes = 4 << 20
 	// maxTrackedAccounts limits the counters of one tenant to about 20 MB.
 	maxTrackedAccounts = 256 << 10
 	// maxTopWriters is the number of accounts that BudgetUsage lists for each resource.
@@ -129,108 +130,155 @@ func (u *BudgetUsage) Add(other BudgetUsage) {
 type dailyBudget struct {
 	mu       sync.Mutex // guards the fields below
 	policy   *policy.Policy
+	headroom func() int64 // Config.Headroom; may be nil
+	// capped means that light use also ends at the tenant's budget. It is set for a developer's app, whose
+	// backend can create any number of accounts.
+	capped   bool
 	day      int64 // since the Unix epoch
 	total    [resourceCount]int64
-	accounts map[uint64]accountCounters // by user number
+	grace    int64                      // bytes that all accounts have written while over budget
+	accounts map[uint64]accountCounters // by Caller.Account
 	refused  [resourceCount]int64       // commands rejected since startup
 }
 
 // dailyBudgetOf creates a tenant's budget, or applies a changed policy to it.
-func dailyBudgetOf(t *tenancy.Tenant, b *dailyBudget) *dailyBudget {
+func (r *Replica) dailyBudgetOf(t *tenancy.Tenant, b *dailyBudget) *dailyBudget {
 	b = cmp.Or(b, new(dailyBudget))
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.policy = t.Policy
+	b.policy, b.headroom, b.capped = t.Policy, r.Headroom, t.Developer != 0
 	return b
 }
 
 type accountCounters struct {
-	used  [resourceCount]int64
-	grace map[graceKey]int64 // bytes written while over budget
+	used    [resourceCount]int64
+	counted [resourceCount]int64 // the part of used that is included in the tenant's total
+	light   int64                // bytes of rows written while the tenant had only its last share left
+	grace   *graceCounters       // nil until the account is over budget
 }
 
-// graceKey identifies one allowance of graceBytes. Methods that are not essential share the zero
-// key: they pass only if they change nothing, but still store their replies.
-type graceKey struct {
-	method *entity.Method
-	device string // only for urgent methods, so that a stolen device cannot prevent its own sign-out
-}
-
-func graceKeyOf(c *entity.Call) graceKey {
-	switch m := c.Method; {
-	case m.Urgent:
-		return graceKey{m, c.Caller.Device}
-	case m.Frees || m.Always:
-		return graceKey{method: m}
-	}
-	return graceKey{}
-}
-
-// isBudgeted reports whether a device or a server key caused the call. Work that the server does in
-// a user's name, such as queuing a notification, is free because other users cause it.
+// isBudgeted reports whether a device, a bot or a server key caused the call, through any method. Work that the
+// server does in a user's name, such as queuing a notification, is free because other users cause it.
 func isBudgeted(c *entity.Call) bool { return c.Caller.Number != 0 && c.Caller.Device != "" }
 
-// allowance returns what a command may store. Internal methods may always write rows, because they
-// continue accepted work or sign users in.
+// isServerWork reports whether the call is an internal one that must not wait for its caller's earlier work: it
+// comes from the server itself, signs a user in, or finishes work that was already accepted.
+func isServerWork(c *entity.Call) bool {
+	return c.Method.Internal && (c.Method.BudgetExempt || !isBudgeted(c))
+}
+
+// allowance returns what a command may store. It does not depend on whether the method is internal.
 func (b *dailyBudget) allowance(c *entity.Call, now time.Time) (a entity.Allowance) {
 	if !isBudgeted(c) {
 		return a
 	}
 	b.lock(now)
 	defer b.mu.Unlock()
-	account := b.accounts[c.Caller.Number]
+	account := b.accounts[c.Caller.Account()]
 	a.UploadBytes, a.UploadErr = b.remaining(resourceUploads, c, account)
-	switch left, err := b.remaining(resourceWrites, c, account); {
-	case left > 0 || c.Method.Internal:
-	case account.grace[graceKeyOf(c)] >= graceBytes:
+	left, err := b.remaining(resourceWrites, c, account)
+	if left > 0 {
+		return a
+	}
+	switch _, hasGrace := b.graceFor(c, account.grace); {
+	case !hasGrace && c.RequestID != "": // Even a command that changes nothing would store its reply.
 		a.CommandErr = err
-	case graceKeyOf(c).method == nil:
+	case !hasGrace || !c.Method.BudgetExempt:
 		a.WriteErr = err
 	}
 	return a
 }
 
-// charge counts the outcome of a command or a tell against its caller.
-func (b *dailyBudget) charge(j *Job, out *entity.Outcome, now time.Time) {
-	c := j.call
-	if j.IsTell() {
-		c = &j.tell.Call
+// withRetryTime adds the time until midnight UTC to the error of a daily budget or quota.
+func withRetryTime(err *entity.Error, now time.Time) *entity.Error {
+	switch err {
+	case errDailyStorageLimit, errTenantDailyStorageLimit, errDailyUploadLimit, errTenantDailyUploadLimit, errTenantMessageQuota:
+		return err.WithRetryAfter(time.Duration(secondsPerDay-now.Unix()%secondsPerDay) * time.Second)
 	}
-	if c == nil || !isBudgeted(c) || len(out.Writes) == 0 && out.Err == nil {
+	return err
+}
+
+// causeOf returns the command that a job ran for a call, a tell or a timer, or nil.
+func causeOf(j *Job, out *entity.Outcome) *entity.Call {
+	if j.IsTell() {
+		return &j.tell.Call
+	}
+	return cmp.Or(j.call, out.Fired)
+}
+
+// charge counts the outcome of a command, a tell or a timer against its caller's account. Tells and timers are
+// never refused, because their cause was acknowledged.
+func (b *dailyBudget) charge(j *Job, out *entity.Outcome, now time.Time) {
+	c := causeOf(j, out)
+	if c == nil || len(out.Writes) == 0 && out.Err == nil {
+		return
+	}
+	if !isBudgeted(c) {
+		if j.call == nil {
+			b.chargeBackground(out.Writes, now)
+		}
 		return
 	}
 	bytes := [resourceCount]int64{resourceWrites: int64(bytesOf(out.Writes)), resourceUploads: out.UploadBytes}
 	b.lock(now)
 	defer b.mu.Unlock()
-	account := b.accounts[c.Caller.Number]
-	if left, _ := b.remaining(resourceWrites, c, account); left <= 0 && j.call != nil && !c.Method.Internal {
-		if account.grace == nil {
-			account.grace = map[graceKey]int64{}
-		}
-		account.grace[graceKeyOf(c)] += bytes[resourceWrites]
+	account := b.accounts[c.Caller.Account()]
+	if left, _ := b.remaining(resourceWrites, c, account); left <= 0 && j.call != nil {
+		b.chargeGrace(c, &account, out.Writes)
 	}
 	for r := range resourceCount {
+		limit, tenant := b.limits(r)
+		if r == resourceWrites && tenant > 0 && b.total[r] >= tenant-tenant/tenantShares {
+			account.light += bytes[r]
+		}
 		counted := bytes[r]
-		if limit, _ := b.limits(r); limit > 0 && !c.Caller.IsApp() {
+		if limit > 0 && !c.Caller.IsApp() {
 			counted = min(counted, max(0, limit-account.used[r])) // An account's excess must not use up the tenant's budget.
 		}
 		b.total[r] += counted
+		account.counted[r] += counted
 		account.used[r] += bytes[r]
 		if out.Err == resources[r].accountErr || out.Err == resources[r].tenantErr {
 			b.refused[r]++
 		}
 	}
-	if b.accounts[c.Caller.Number] = account; len(b.accounts) > maxTrackedAccounts {
+	if b.accounts[c.Caller.Account()] = account; len(b.accounts) > maxTrackedAccounts {
 		b.evictSmallAccounts()
 	}
 }
 
+// chargeBackground counts a tell or a timer without a paying caller against a developer's app. Otherwise, one small
+// command could store much for free, such as a notice to all users.
+func (b *dailyBudget) chargeBackground(writes []entity.Write, now time.Time) {
+	b.lock(now)
+	defer b.mu.Unlock()
+	if b.capped {
+		b.total[resourceWrites] += storedBytes(writes)
+	}
+}
+
+// release implements entity.Tx.ReleaseBudget.
+func (b *dailyBudget) release(user uint64, now time.Time) {
+	b.lock(now)
+	defer b.mu.Unlock()
+	account, ok := b.accounts[user]
+	if !ok {
+		return
+	}
+	for r := range resourceCount {
+		b.total[r] = max(0, b.total[r]-account.counted[r])
+	}
+	account.counted = [resourceCount]int64{}
+	b.accounts[user] = account
+}
+
+const secondsPerDay = 24 * 60 * 60
+
 // lock locks b.mu, and resets the counters if the day has changed.
 func (b *dailyBudget) lock(now time.Time) {
-	const secondsPerDay = 24 * 60 * 60
 	b.mu.Lock()
 	if day := now.Unix() / secondsPerDay; day != b.day || b.accounts == nil {
-		b.day, b.total, b.accounts = day, [resourceCount]int64{}, map[uint64]accountCounters{}
+		b.day, b.total, b.grace, b.accounts = day, [resourceCount]int64{}, 0, map[uint64]accountCounters{}
 	}
 }
 
@@ -241,8 +289,11 @@ func (b *dailyBudget) remaining(r resource, c *entity.Call, a accountCounters) (
 	left = math.MaxInt64
 	if tenant > 0 {
 		all := tenant - b.total[r]
-		unreserved, light := all-tenant/tenantShares, account/lightUseDivisor-a.used[r]
-		left, err = min(all, max(unreserved, light)), resources[r].tenantErr
+		light := min(all, account/lightUseDivisor-a.used[r])
+		if r == resourceWrites {
+			light = b.lightWrites(a, all)
+		}
+		left, err = max(all-tenant/tenantShares, light), resources[r].tenantErr
 	}
 	if own := account - a.used[r]; account > 0 && own <= max(left, 0) && !c.Caller.IsApp() {
 		return own, resources[r].accountErr
@@ -250,8 +301,28 @@ func (b *dailyBudget) remaining(r resource, c *entity.Call, a accountCounters) (
 	return left, err
 }
 
+// lightWrites returns the bytes that an account may still write whatever other accounts have written, so that no
+// number of them can stop its messages. all is the rest of the tenant's budget. b.mu must be held.
+func (b *dailyBudget) lightWrites(a accountCounters, all int64) int64 {
+	account, _ := b.configuredLimits(resourceWrites)
+	if b.capped {
+		return min(all, account/lightUseDivisor-a.light)
+	}
+	return account/lightUseDivisor - a.light
+}
+
 // limits returns the effective budgets in bytes; 0 means no limit. b.mu must be held.
 func (b *dailyBudget) limits(r resource) (account, tenant int64) {
+	account, tenant = b.configuredLimits(r)
+	if r == resourceWrites && tenant > minTenantBytes && b.headroom != nil {
+		tenant = min(tenant, max(b.headroom()/headroomShares, minTenantBytes))
+		account = min(account, tenant/tenantShares)
+	}
+	return account, tenant
+}
+
+// configuredLimits is like limits, for a disk with enough space. b.mu must be held.
+func (b *dailyBudget) configuredLimits(r resource) (account, tenant int64) {
 	account, tenant = int64(resources[r].account.Of(b.policy)), int64(resources[r].tenant.Of(b.policy))
 	if share := tenant / tenantShares; share > 0 {
 		account = min(cmp.Or(account, share), share)

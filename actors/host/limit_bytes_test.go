@@ -1,6 +1,7 @@
 package host
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -9,6 +10,7 @@ import (
 	"kith/actors/entity"
 	. "kith/actors/entity/entitytest"
 	"kith/actors/policy"
+	"kith/actors/tenancy"
 )
 
 var kilobyte = strings.Repeat("x", 1<<10)
@@ -34,6 +36,8 @@ func (n *node) repeatUntilRefused(c *entity.Call) (accepted int, err *entity.Err
 		if err = n.errorOf(c); err != nil {
 			break
 		}
+		n.Tick()
+		n.settle()
 	}
 	return accepted, err
 }
@@ -52,13 +56,14 @@ func TestDailyBudget_CountsEveryKindOfWrite(t *testing.T) {
 		"rows":          {Write(50), 16},
 		"timers":        {Later("t", 1<<50, Say(kilobyte)), 16},
 		"tells":         {To(2, Write(50)), 16},
+		"timers' work":  {Later("t", 0, Write(50)), 16},
 		"continuations": {GoOn(To(2, Say(kilobyte))), 6},
 	} {
 		n := newBudgetNode(t, 16<<10, 0)
 		first := n.call(&DoRequest{CounterId: 1, RequestId: "first", Acts: []*Act{Say("x")}})
 		n.errorOf(first)
 		flood := n.call(&DoRequest{CounterId: 1, Acts: []*Act{c.act}})
-		if got, err := n.repeatUntilRefused(flood); got == 0 || got > c.most || err != resources[resourceWrites].accountErr {
+		if got, err := n.repeatUntilRefused(flood); got == 0 || got > c.most || !errors.Is(err, errDailyStorageLimit) {
 			t.Errorf("%s: %d were accepted, want 1 to %d; then %v", name, got, c.most, err)
 		}
 		for what, call := range map[string]*entity.Call{
@@ -87,18 +92,11 @@ func TestDailyBudget_SharesTenantBudget(t *testing.T) {
 	if got := n.BudgetUsage(n.tenant("acme"))[resourceWrites].Bytes; got != tenant/tenantShares {
 		t.Errorf("one account has used %d of the tenant's bytes, want %d", got, tenant/tenantShares)
 	}
-	users := 0
-	for ; users < 100; users++ {
-		accepted, err := n.repeatUntilRefused(n.kilobyteCall(n.caller("acme", fmt.Sprint("u", users))))
-		if users >= 2 && (accepted > 1 || err != resources[resourceWrites].tenantErr) {
-			t.Fatalf("user %d wrote %d KiB of the reserved share, want 1; then %v", users, accepted, err)
+	for user := range 200 { // Far more than the last share could hold.
+		accepted, err := n.repeatUntilRefused(n.kilobyteCall(n.caller("acme", fmt.Sprint("u", user))))
+		if user >= 2 && (accepted != 1 || !errors.Is(err, errTenantDailyStorageLimit)) {
+			t.Fatalf("user %d wrote %d KiB after the tenant's budget was used up, want 1; then %v", user, accepted, err)
 		}
-		if accepted == 0 {
-			break
-		}
-	}
-	if users < 50 || users > 2+lightUseDivisor {
-		t.Errorf("%d users could write, want about 60", users)
 	}
 	if err := n.errorOf(n.kilobyteCall(n.caller("zeta", "ann"))); err != nil {
 		t.Errorf("another tenant: %v", err)
@@ -108,17 +106,123 @@ func TestDailyBudget_SharesTenantBudget(t *testing.T) {
 	}
 }
 
-func TestDailyBudget_LimitsEssentialMethodsSeparately(t *testing.T) {
-	n := newBudgetNode(t, 1, 0)
-	call := n.kilobyteCall(n.caller("acme", "ann"))
-	n.errorOf(call)
-	frees, always, urgent := *call.Method, *call.Method, *call.Method
-	frees.Frees, always.Always, urgent.Urgent = true, true, true
-	for i, m := range []*entity.Method{&frees, &always, &urgent, &urgent} {
-		call.Method, call.Caller.Device = m, fmt.Sprint("device", i)
-		if got, _ := n.repeatUntilRefused(call); got < 400 || got > graceBytes>>10 {
-			t.Errorf("case %d: %d KiB were accepted, want about %d", i, got, graceBytes>>10)
+// budgetFixture drives a dailyBudget with the default limits, without running commands.
+type budgetFixture struct {
+	*dailyBudget
+	stored int64
+}
+
+func newBudgetFixture(developer uint64, headroom func() int64) *budgetFixture {
+	p, _ := policy.Profile("chatters")
+	r := &Replica{Config: Config{Headroom: headroom}}
+	return &budgetFixture{dailyBudget: r.dailyBudgetOf(&tenancy.Tenant{Policy: &p, Developer: developer}, nil)}
+}
+
+var (
+	ordinaryMethod = &entity.Method{}
+	largeWrite     = entity.Outcome{Writes: []entity.Write{{Val: make([]byte, 16<<10)}}}
+)
+
+// write stores 16 KiB, and reports whether that was allowed.
+func (f *budgetFixture) write(m *entity.Method, user, device string) bool {
+	call := &entity.Call{Method: m, Caller: entity.UserCaller(1, user, device)}
+	if a := f.allowance(call, time.Time{}); a.CommandErr != nil || a.WriteErr != nil {
+		return false
+	}
+	f.charge(&Job{call: call}, &largeWrite, time.Time{})
+	f.stored += 16 << 10
+	return true
+}
+
+// flood writes until it is refused, and returns the bytes that it stored.
+func (f *budgetFixture) flood(m *entity.Method, user, device string) int64 {
+	before := f.stored
+	for f.write(m, user, device) {
+	}
+	return f.stored - before
+}
+
+func TestDailyBudget_FreeAccountsCannotStopOrdinaryUse(t *testing.T) {
+	f := newBudgetFixture(0, nil)
+	for range 64 { // More than light use, before the attack.
+		f.write(ordinaryMethod, "ann", "phone")
+	}
+	for i := range 5000 {
+		f.flood(ordinaryMethod, fmt.Sprint("eve", i), "phone")
+	}
+	for _, user := range []string{"ann", "new"} {
+		if got := f.flood(ordinaryMethod, user, "phone"); got != 256<<10 {
+			t.Errorf("%s could write %d bytes, want 256 KiB", user, got)
 		}
+	}
+	for i := range 5000 {
+		f.release(entity.UserNumber(1, fmt.Sprint("eve", i)), time.Time{})
+	}
+	if !f.write(ordinaryMethod, "ann", "phone") || f.write(ordinaryMethod, "eve0", "phone") {
+		t.Error("after the attackers' budgets were released, want ann to be accepted and eve0 to be refused")
+	}
+}
+
+func TestDailyBudget_BoundsExemptMethods(t *testing.T) {
+	f := newBudgetFixture(0, nil)
+	f.flood(ordinaryMethod, "ann", "phone")
+	signOut := &entity.Method{BudgetExempt: true, Urgent: true}
+	if got := f.flood(signOut, "ann", "stolen"); got != graceBytes+smallGraceBytes {
+		t.Errorf("one device stored %d bytes, want %d", got, graceBytes+smallGraceBytes)
+	}
+	if !f.write(signOut, "ann", "phone") {
+		t.Error("a stolen device has blocked an urgent method")
+	}
+	before := f.stored
+	for i := range 1000 {
+		if f.flood(&entity.Method{BudgetExempt: true}, "ann", "phone") == 0 {
+			t.Fatal("a flood of other methods has blocked an exempt method")
+		}
+		f.flood(signOut, "ann", fmt.Sprint("device", i))
+	}
+	if got, most := f.stored-before, int64(maxAccountGrace+(1000+maxGraceKeys)*smallGraceBytes); got > most {
+		t.Errorf("1,000 methods and devices stored %d bytes, want at most %d", got, most)
+	}
+}
+
+func TestDailyBudget_AppsCannotFillDisk(t *testing.T) {
+	const disk = 2 << 30
+	var apps []*budgetFixture
+	headroom := func() int64 {
+		free := int64(disk)
+		for _, app := range apps {
+			free -= app.stored
+		}
+		return free
+	}
+	for range 5 {
+		app := newBudgetFixture(1, headroom)
+		apps = append(apps, app)
+		for i := range 2000 {
+			app.flood(ordinaryMethod, fmt.Sprint("u", i), "phone")
+		}
+	}
+	if headroom() < disk/4 {
+		t.Errorf("five apps left %d bytes of headroom, want at least a quarter", headroom())
+	}
+	if got := newBudgetFixture(2, headroom).flood(ordinaryMethod, "ann", "phone"); got != 16<<20 {
+		t.Errorf("a user of another app could write %d bytes, want 16 MiB", got)
+	}
+
+	app, report := newBudgetFixture(1, func() int64 { return 0 }), &entity.Method{BudgetExempt: true}
+	for i := range 5000 {
+		app.flood(report, fmt.Sprint("u", i), "phone")
+	}
+	if app.stored > 8*minTenantBytes {
+		t.Errorf("without headroom, an app's accounts stored %d bytes, want at most %d", app.stored, 8*minTenantBytes)
+	}
+}
+
+func TestDailyBudget_CountsBackgroundWorkOfApps(t *testing.T) {
+	f := newBudgetFixture(1, nil)
+	f.charge(&Job{tell: &entity.Tell{}}, &largeWrite, time.Time{})
+	if got := f.total[resourceWrites]; got != 16<<10 {
+		t.Errorf("total = %d, want 16 KiB", got)
 	}
 }
 

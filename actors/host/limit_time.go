@@ -16,7 +16,7 @@ import (
 
 var slowTimePerMinute = policy.NewDuration("slow_request_time_per_minute", 6*time.Second, policy.Setting[time.Duration]{Min: time.Second, Max: policy.Unlimited,
 	Profiles: map[string]time.Duration{"dev": policy.Unlimited, "bench": policy.Unlimited},
-	About:    "limits the processing time of one user's slow commands per minute. Half of it can be used in a burst. Background work caused by the user has a separate budget of the same size. 6 seconds is a tenth of a core."})
+	About:    "limits the processing time of the slow commands of one user and their bots per minute. Half of it can be used in a burst. Background work caused by the user has a separate budget of the same size. 6 seconds is a tenth of a core."})
 
 const (
 	// slowStep is the duration above which a Step is charged. Sending a message takes about a thousandth
@@ -60,7 +60,7 @@ func (e *timeBudgets) charge(j *Job, p *policy.Policy, took, now time.Duration) 
 	if e.clearAt == nil {
 		e.clearAt = map[budgetKey]time.Duration{}
 	}
-	key := budgetKey{caller: call.Caller.Ref(), tells: j.call == nil}
+	key := budgetKey{caller: call.Caller.AccountRef(), tells: j.call == nil}
 	rest := time.Duration(float64(min(took, maxCharge)) / slowTimePerMinute.Of(p).Minutes())
 	e.clearAt[key] = min(max(now, e.clearAt[key])+rest, now+budgetBurst+maxPenalty)
 	if key.tells {
@@ -73,15 +73,15 @@ func (e *timeBudgets) charge(j *Job, p *policy.Policy, took, now time.Duration) 
 // can make a caller's tells slow, so the tell budget applies only on the entities involved. Calls that
 // protect the caller's account, such as blocking a user, are exempt.
 func (e *timeBudgets) exhausted(c *entity.Call, now time.Duration) (own, told bool) {
-	if int64(now) >= e.allClearAt.Load() || c.Method.Urgent || c.Method.Internal || c.Caller.Key() != "" || c.Method.Frees && c.To == c.Caller.Ref() {
+	if int64(now) >= e.allClearAt.Load() || c.Method.Urgent || isServerWork(c) || c.Caller.Key() != "" || c.Method.Frees && c.To == c.Caller.Ref() {
 		return false, false
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	over := func(told bool) bool {
-		return e.clearAt[budgetKey{caller: c.Caller.Ref(), tells: told}] > now+budgetBurst
+		return e.clearAt[budgetKey{caller: c.Caller.AccountRef(), tells: told}] > now+budgetBurst
 	}
-	return over(false), over(true) && e.clearAt[budgetKey{c.Caller.Ref(), true, c.To}] > now
+	return over(false), over(true) && e.clearAt[budgetKey{c.Caller.AccountRef(), true, c.To}] > now
 }
 
 func (e *timeBudgets) tick(now time.Duration) {

@@ -10,7 +10,17 @@ import (
 // countsMessages reports whether a call's messages count toward its tenant's quota. Messages that the server
 // sends itself, such as security alerts, are free.
 func countsMessages(c *entity.Call) bool {
-	return c != nil && isBudgeted(c) && !c.Method.IsEssential() && (!c.Method.Internal || c.Caller.Key() != "")
+	return c != nil && isBudgeted(c) && !c.Method.IsEssential() && (!isServerWork(c) || c.Caller.Key() != "")
+}
+
+// account charges a job's outcome to the daily budgets and quotas, and tells a refused caller when they reset.
+func (a *Activation) account(j *Job, out *entity.Outcome, now time.Time) {
+	a.budget.charge(j, out, now)
+	a.meterOutcome(j, out, now)
+	if out.ReleasesBudget {
+		a.budget.release(a.Ref().ID, now)
+	}
+	out.Err = withRetryTime(out.Err, now)
 }
 
 // meterOutcome adds a job's outcome to its tenant's usage.

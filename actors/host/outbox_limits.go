@@ -41,7 +41,7 @@ func (o *outbox) post(t *entity.Tell) { o.route(DeliverTell, t) }
 // start tries to acquire a slot for a pair's first tell. On failure, the pair waits for a slot. o.mu must
 // be held.
 func (o *outbox) start(q *pairQueue) bool {
-	first := q.tells[0].Call.Caller.Ref()
+	first := q.tells[0].Call.Caller.AccountRef()
 	return o.startAs(q, first) || slices.ContainsFunc(q.callers, func(by entity.Ref) bool { return by != first && o.startAs(q, by) })
 }
 
@@ -64,7 +64,7 @@ func (o *outbox) startAs(q *pairQueue, by entity.Ref) bool {
 // join adds a new tell's caller to the pair. It returns the pair's first tell if that can now run in the
 // caller's slot. o.mu must be held.
 func (o *outbox) join(q *pairQueue, t *entity.Tell) *entity.Tell {
-	by := t.Call.Caller.Ref()
+	by := t.Call.Caller.AccountRef()
 	if len(q.tells) == 0 || slices.Contains(q.callers, by) {
 		return nil
 	}
@@ -167,7 +167,7 @@ func (o *outbox) countBacklog(t *entity.Tell, n int) {
 	if t.Call.Caller.Number == 0 {
 		return
 	}
-	by := t.Call.Caller.Ref()
+	by := t.Call.Caller.AccountRef()
 	was := o.backlogs[by]
 	is := backlog{was.tells + n, was.continuations}
 	if t.From == t.Call.To {
@@ -184,12 +184,12 @@ func (o *outbox) countBacklog(t *entity.Tell, n int) {
 // backlogged computes entity.Env.Backlogged. Urgent methods are exempt, so that a stolen device cannot
 // prevent its own sign-out.
 func (o *outbox) backlogged(c *entity.Call) bool {
-	if o.overLimit.Load() == 0 || c.Method.Urgent || c.Method.Internal {
+	if o.overLimit.Load() == 0 || c.Method.Urgent || isServerWork(c) {
 		return false
 	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	return o.backlogs[c.Caller.Ref()].overLimit()
+	return o.backlogs[c.Caller.AccountRef()].overLimit()
 }
 
 // Timers may have no caller to apply backpressure to. Timers of methods marked yields are throttled by

@@ -62,7 +62,8 @@ func NewReplica(cfg Config) (*Replica, error) {
 		cfg.Listener = nopListener{}
 	}
 	cfg.Served = cmp.Or(cfg.Served, new(tenancy.Registry))
-	r := &Replica{Config: cfg, dailyBudgets: tenancy.NewSlot(dailyBudgetOf), metrics: newMetrics(), indexConsumer: cfg.Registry.Indexer()}
+	r := &Replica{Config: cfg, metrics: newMetrics(), indexConsumer: cfg.Registry.Indexer()}
+	r.dailyBudgets = tenancy.NewSlot(r.dailyBudgetOf)
 	r.ownership.Store(new(cfg.InitialOwnership))
 	view := cfg.Storage.Snapshot()
 	defer r.closeView(view)

@@ -30,6 +30,16 @@ func RequireRole(v entity.Viewer, role pb.StaffMember_Role) error {
 	return nil
 }
 
+// IsAboutStaff reports whether a case is about a member of staff. Use it as the NeedsApproval of an outcome that
+// restricts an account, so that one reviewer cannot lock out a colleague.
+func IsAboutStaff(v entity.Viewer, c *pb.Case) bool {
+	if c.About == "" {
+		return false
+	}
+	roster := entity.AskOptional[*pb.ListStaffResponse](v, &pb.StaffRosterRequest{})
+	return slices.ContainsFunc(roster.GetMembers(), func(m *pb.StaffRosterEntry) bool { return m.UserId == c.About })
+}
+
 // Actor returns the caller's user ID, or "key NAME" for a server key that acts as the tenant.
 func Actor(v entity.Viewer) string {
 	if v.Caller().IsTenant() {

@@ -43,6 +43,7 @@ func ProblemOf(err error) *Problem {
 	if e.Code == entity.Exhausted || e.Code == entity.Overloaded || e.Code == entity.Unknown {
 		p.RetryAfter = retryAfter
 	}
+	p.RetryAfter = max(p.RetryAfter, e.RetryAfter())
 	if e.Code == entity.Unauthorized {
 		p.challenge = challengeInvalid
 	}

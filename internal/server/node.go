@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"math"
 	"net"
 	"os"
 	"os/signal"
@@ -248,7 +249,18 @@ func (n *Node) openHost(clockRight bool) error {
 		MaxUnreleasedBytes: config.UnreleasedBytes(config.MemoryOf(os.DirFS("/"))),
 		MaxLoadedBytes:     config.LoadedBytes(config.MemoryOf(os.DirFS("/"))), ShortLived: registry.ShortLived, RestoredAt: n.restoredAt(), TimersPaused: true,
 		Fatal: n.fatal, OnTrace: n.tracer.Record, LoadStoredTenants: n.loadStoredTenants, CommitDelay: commitDelay,
+		Headroom: n.headroom,
 	})
+}
+
+// headroom implements host.Config.Headroom. It keeps half of storage.min_free_bytes for light use. That puts the
+// limit between the free space at which uploads stop, and the one at which messages do.
+func (n *Node) headroom() int64 {
+	free := n.DB.FreeBytes()
+	if free == 0 && !n.DB.Low() { // The file system does not report its free space.
+		return math.MaxInt64
+	}
+	return int64(min(free, math.MaxInt64)) - n.Config.Storage.MinFreeBytes*3/2
 }
 
 // commitDelay is too short to notice in a read receipt or a typing indicator. See host.Config.CommitDelay.

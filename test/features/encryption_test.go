@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"crypto/hmac"
 	"crypto/sha256"
+	"encoding/binary"
 	"fmt"
 	"testing"
 	"time"
@@ -94,13 +95,69 @@ func TestKeys_BlockedMemberCannotFillMailbox(t *testing.T) {
 		keys := []*pb.OutgoingEnvelope{{Address: "ann", Body: make([]byte, 1<<20)}}
 		return len(s.callOn(from, ann, "Mailbox.Deliver", &pb.DeliverEnvelopesRequest{UserId: "ann", KeysOnly: true, Member: true, Envelopes: keys}).Writes) > 0
 	}
-	for i := range 9 {
-		if got := stores(bob); got != (i < 8) {
+	for i := range 3 {
+		if got := stores(bob); got != (i < 2) {
 			t.Errorf("at %d MiB, a blocked member's keys are stored: %t", i, got)
 		}
 	}
 	if !stores(cat) {
 		t.Error("another member's keys were not stored")
+	}
+}
+
+func TestKeys_NoSenderCanFillMailbox(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		senders, conversations int // no conversations means secret chats
+		small                  bool
+		mostMiB                int
+	}{
+		"one member":                {senders: 1, conversations: 1, mostMiB: 4},
+		"small envelopes":           {senders: 1, conversations: 1, small: true, mostMiB: 4},
+		"one member of many groups": {senders: 1, conversations: 20, mostMiB: 4},
+		"many members of one group": {senders: 30, conversations: 1, mostMiB: 8},
+		"many strangers":            {senders: 30, mostMiB: 8},
+	} {
+		s := newServer(t)
+		ann, bob := s.SignUp("ann"), s.SignUp("bob")
+		s.publishKeys(ann)
+		body, weight := make([]byte, 40<<10), 40<<10
+		if c.small {
+			body, weight = body[:1], 32<<20/10_000
+		}
+		stores := func(from entity.Caller, conversation uint64) bool {
+			pass := do[*pb.MailboxPassResponse](s, ann, "Mailbox.Pass", &pb.MailboxPassRequest{Address: "ann", UserId: from.User}).Pass
+			req := &pb.DeliverEnvelopesRequest{UserId: "ann", KeysOnly: conversation != 0, Member: true, ConversationId: conversation}
+			req.Envelopes = []*pb.OutgoingEnvelope{{Address: "ann", Body: body, Pass: pass}}
+			return len(s.callOn(from, ann, "Mailbox.Deliver", req).Writes) > 0
+		}
+		stored := 0
+		for i := range c.senders {
+			eve := s.SignUp(fmt.Sprint("eve", i))
+			for conversation := min(1, c.conversations); conversation <= c.conversations; conversation++ {
+				for stores(eve, uint64(conversation)) {
+					stored++
+				}
+			}
+		}
+		if got := stored * weight; got < 2<<20 || got > c.mostMiB<<20+weight {
+			t.Errorf("%s: stored %d bytes, want 2 to %d MiB", name, got, c.mostMiB)
+		}
+		if !stores(bob, 99) || c.senders == 1 && !(stores(bob, 1) && stores(bob, 0)) {
+			t.Errorf("%s: another sender was refused", name)
+		}
+
+		tag := s.Registry.KeyedHash(1, "mailbox share", ann.Ref().String(), "ann", "user eve0")[:4]
+		tag = binary.LittleEndian.AppendUint32(nil, binary.BigEndian.Uint32(tag))
+		if !s.AnyRowHas(tag) {
+			t.Errorf("%s: the crowded mailbox has no count for the sender", name)
+		}
+		for range stored/100 + 2 {
+			do[*pb.AckMailboxResponse](s, ann, "Mailbox.Ack", &pb.AckMailboxRequest{Address: "ann", Through: 1 << 20})
+		}
+		if s.AnyRowHas(tag) {
+			t.Errorf("%s: the empty mailbox still has a count for the sender", name)
+		}
 	}
 }
 

@@ -70,3 +70,31 @@ func TestSanctions_DismissalLiftsAutomatedLimit(t *testing.T) {
 		t.Errorf("sanctions = %v, want only the limit of case 1 lifted", got)
 	}
 }
+
+func TestSanctions_AgainstStaffNeedSecondReviewer(t *testing.T) {
+	t.Parallel()
+	s, key := newServer(t), entity.KeyCaller(1, "shop", "")
+	ada, mia, max := s.SignUp("ada"), s.SignUp("mia"), s.SignUp("max")
+	for id, role := range map[string]pb.StaffMember_Role{"ada": pb.StaffMember_ADMIN, "mia": pb.StaffMember_MODERATOR, "max": pb.StaffMember_MODERATOR} {
+		do[*pb.GrantStaffRolesResponse](s, key, "Staff.Grant", &pb.GrantStaffRolesRequest{UserId: id, Roles: []pb.StaffMember_Role{role}})
+	}
+	report := &pb.FileReportRequest{About: "ada", Subject: &pb.CaseSubject{Type: pb.CaseSubject_USER}, Report: &pb.CaseEntry{Reason: pb.Case_SPAM}}
+	if _, err := s.Call(&entity.Call{Method: s.Registry.ByName("Cases.File"), To: entity.Case(1, 1), Caller: s.SignUp("eve"), Req: report}); err != nil {
+		t.Fatal(err)
+	}
+	sanctions := func() int {
+		return len(do[*pb.ListSanctionsResponse](s, ada, "Sanctions.List", &pb.ListSanctionsRequest{}).Sanctions)
+	}
+	suspend := &pb.CaseDecision{Outcome: pb.CaseDecision_SANCTION, Sanction: pb.Sanction_SUSPENDED, Statement: "Spam"}
+	do[*pb.ClaimCaseResponse](s, mia, "Cases.Claim", &pb.ClaimCaseRequest{CaseId: 1})
+	do[*pb.DecideCaseResponse](s, mia, "Cases.Decide", &pb.DecideCaseRequest{CaseId: 1, Decision: suspend})
+	approve := &pb.ApproveCaseRequest{CaseId: 1, SeenSeq: 100}
+	if _, err := s.Try(mia, "Cases.Approve", approve); err == nil || sanctions() != 0 {
+		t.Fatalf("one moderator has sanctioned an admin; error = %v", err)
+	}
+	do[*pb.ClaimCaseResponse](s, max, "Cases.Claim", &pb.ClaimCaseRequest{CaseId: 1})
+	do[*pb.ApproveCaseResponse](s, max, "Cases.Approve", &pb.ApproveCaseRequest{CaseId: 1, SeenSeq: 100})
+	if got := sanctions(); got != 1 {
+		t.Errorf("after the approval, the admin has %d sanctions, want 1", got)
+	}
+}

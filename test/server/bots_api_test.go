@@ -231,5 +231,5 @@ func TestBotAPI_LimitsRequestsAndStorage(t *testing.T) {
 	for range 5 {
 		last = writer.tryCall("sendMessage", `{"chat_id":%d,"text":%q}`, chat, strings.Repeat("a", 4000))
 	}
-	last.Want(t, 400, "daily storage limit")
+	wantOverBudget(t, "sendMessage", last)
 }

@@ -4,6 +4,7 @@ import (
 	"encoding/base64"
 	"fmt"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -63,6 +64,38 @@ func TestBudget_StopsFloodAndKeepsEssentialMethods(t *testing.T) {
 	ann.call("Devices.SignOut", `{"device_id":"laptop"}`)
 	ann.call("Accounts.Export", `{}`)
 	ann.call("Accounts.Delete", `{"user_id":"ann"}`)
+}
+
+func TestBudget_BotsSpendTheirOwners(t *testing.T) {
+	t.Parallel()
+	skipBeforeMidnight(t)
+	s := startServer(t, t.TempDir(), "tenants.demo.policy.account_daily_write_bytes=256KiB", "tenants.demo.policy.tenant_daily_write_bytes=1MiB")
+	eve, direct := s.clientFor(t, "eve"), s.OpenDirect(t)
+	newBot := func(name string) testBot {
+		return testBot{t: t, s: s, Token: eve.call("BotTokens.CreateBot", `{"username":%q}`, name).Field("token")}
+	}
+	var commands []string
+	for i := range 100 {
+		commands = append(commands, fmt.Sprintf(`{"command":"c%d","description":%q}`, i, strings.Repeat("😀", 256)))
+	}
+	setCommands := func(b testBot, language string) servertest.Response {
+		return b.tryCall("setMyCommands", `{"language_code":%q,"commands":[%s]}`, language, strings.Join(commands, ","))
+	}
+	first, second := newBot("first_bot"), newBot("second_bot")
+	for _, language := range []string{"aa", "ab", "ac"} { // 103 KB each.
+		setCommands(first, language).Want(t, 200, "")
+	}
+	wantOverBudget(t, "the first bot", setCommands(first, "ad"))
+	eve.call("Bots.Delete", `{"bot_id":"bot~first_bot"}`)
+	wantOverBudget(t, "the second bot", setCommands(second, "aa"))
+	wantOverBudget(t, "a new bot", eve.tryCall("BotTokens.CreateBot", `{"username":"third_bot"}`))
+	s.SendText(t, "ann", direct, "hello")
+
+	before := s.metric(t, "kith_budget_used_bytes", "writes")
+	s.erase(t, "eve")
+	if after := s.metric(t, "kith_budget_used_bytes", "writes"); before-after < 250<<10 {
+		t.Errorf("kith erase reduced the tenant's usage from %v to %v, want 256 KiB less", before, after)
+	}
 }
 
 func TestBudget_LimitsUploads(t *testing.T) {

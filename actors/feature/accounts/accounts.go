@@ -144,6 +144,9 @@ func erase(tx *entity.Tx, req *pb.EraseAccountRequest) (*pb.EraseAccountResponse
 		return nil, errAccountNotFound
 	case req.Before != 0 && !matchesErasureEntry(tx, account, req):
 	default:
+		if by := tx.Caller(); !tx.IsTell() && !req.Due && by.User != "" && by.Device == "" { // The operator ran kith erase.
+			tx.ReleaseBudget()
+		}
 		beginErasure(tx)
 		return &pb.EraseAccountResponse{Begun: true}, nil
 	}

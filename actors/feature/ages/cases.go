@@ -21,7 +21,7 @@ func caseKinds() []pb.Case_Kind {
 
 func correctAgeOutcome() trust.Outcome {
 	return trust.Outcome{
-		Kinds: caseKinds(), Offered: canDecideAge,
+		Kinds: caseKinds(), Offered: canDecideAge, NeedsApproval: trust.IsAboutStaff,
 		Validate: func(tx *entity.Tx, _ *pb.Case, d *pb.CaseDecision) error {
 			age, err := ageOf(tx, d.BirthDate, "")
 			if age.GetRefusedUntil() != 0 {

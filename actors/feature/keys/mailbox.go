@@ -9,8 +9,8 @@ import (
 	"kith/actors/user"
 )
 
-// Delivering an envelope must write nothing about its sender. It therefore uses no request ID, event, tell or
-// timer, each of which would store the caller or an exact time.
+// Delivering an envelope must not record its sender. It therefore uses no request ID, event, tell or timer, each of
+// which would store the caller or an exact time. Only a crowded mailbox counts its senders; see mailbox_shares.go.
 
 var (
 	mailboxes = entity.TableBy[pb.MailboxStateKey]()
@@ -22,8 +22,6 @@ const (
 	envelopeTTL = 30 * day
 	// maxEnvelopes and maxMailboxBytes limit one mailbox.
 	maxEnvelopes, maxMailboxBytes = 10_000, 32 << 20
-	// Blocked users can fill only 1/blockedShare of a mailbox with keys.
-	blockedShare = 4
 	// envelopePage limits the envelopes that one call returns or deletes.
 	envelopePage = 100
 )
@@ -39,7 +37,7 @@ func deliver(tx *entity.Tx, req *pb.DeliverEnvelopesRequest) (*pb.DeliverEnvelop
 		switch admitted, passOnly := admits(tx, req, e); {
 		case !admitted:
 			resp.NeedsRequest = !req.KeysOnly && needsRequest(tx)
-		case !appendEnvelope(tx, e.Address, &pb.Envelope{Body: e.Body, Day: today(tx), KeysOnly: req.KeysOnly, PassOnly: passOnly}):
+		case !appendEnvelope(tx, req, e.Address, &pb.Envelope{Body: e.Body, Day: today(tx), KeysOnly: req.KeysOnly, PassOnly: passOnly}):
 			resp.Full = append(resp.Full, e.Address)
 		case e.Notify && !req.KeysOnly:
 			resp.NotifyDeviceIds = append(resp.NotifyDeviceIds, row.DeviceId)
@@ -49,12 +47,12 @@ func deliver(tx *entity.Tx, req *pb.DeliverEnvelopesRequest) (*pb.DeliverEnvelop
 }
 
 // admits reports whether the user accepts an envelope from the caller, and whether that depends on its pass. A
-// member of a shared conversation may send keys even if blocked, because their group messages stay visible.
+// member of a shared conversation may send keys even if blocked, because their group messages stay visible,
+// unless the mailbox is crowded.
 func admits(tx *entity.Tx, req *pb.DeliverEnvelopesRequest, e *pb.OutgoingEnvelope) (admitted, passOnly bool) {
 	if req.KeysOnly {
 		box, _ := mailboxes.Get(tx, pb.MailboxStateKey{Address: e.Address})
-		hasRoom := box.GetLast()-box.GetAcked() < maxEnvelopes/blockedShare && box.GetBytes() < maxMailboxBytes/blockedShare
-		return req.Member && (hasRoom || !user.HasBlocked(tx, tx.Caller())), false
+		return req.Member && (!isCrowded(box) || !user.HasBlocked(tx, tx.Caller())), false
 	}
 	sender := user.Requester{Caller: tx.Caller(), Acquainted: user.HasDirect(&tx.View, tx.Caller())}
 	decision := user.May(tx, sender, pb.PrivacyAction_SEND_MESSAGE)
@@ -76,10 +74,14 @@ func isLimitedStranger(tx *entity.Tx, sender user.Requester) bool {
 	return sender.Limited && sender.Ref() != tx.Self() && !sender.Acquainted && !user.HasContact(tx, sender.Caller)
 }
 
-// appendEnvelope stores an envelope and wakes its device. It returns false if the mailbox is full.
-func appendEnvelope(tx *entity.Tx, address string, e *pb.Envelope) bool {
+// appendEnvelope stores an envelope and wakes its device. It returns false if the mailbox has no room for the
+// caller.
+func appendEnvelope(tx *entity.Tx, req *pb.DeliverEnvelopesRequest, address string, e *pb.Envelope) bool {
 	key := pb.MailboxStateKey{Address: address}
 	box := mailboxes.Edit(tx, key)
+	if isCrowded(box) && !takeShare(tx, req, address, box, weightOf(e)) {
+		return false
+	}
 	box.Last++
 	box.Bytes += uint64(len(e.Body))
 	if box.Last-box.Acked > maxEnvelopes || box.Bytes > maxMailboxBytes {
@@ -134,6 +136,9 @@ func deleteOldest(tx *entity.Tx, address string, match func(number uint64, e *pb
 		}
 		envelopes.Delete(tx, next)
 		box.Acked, box.Bytes = next.Number, box.Bytes-uint64(len(e.Body))
+	}
+	if !isCrowded(box) {
+		box.Shares = nil
 	}
 	if box.Acked > start {
 		mailboxes.Put(tx, key, box)

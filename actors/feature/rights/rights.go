@@ -20,9 +20,11 @@ var Feature = entity.Feature{Name: "rights", Parts: []entity.Part{
 	trust.DefineOutcome(pb.CaseDecision_EXPORT, trust.Outcome{
 		Kinds: requests(), KeepsOpen: true, Offered: canCopy, NeedsApproval: isUnconfirmed, Apply: applyExport,
 	}),
-	trust.DefineOutcome(pb.CaseDecision_CORRECT, trust.Outcome{Kinds: requests(), Offered: hasAccount, Validate: validateCorrection, Apply: applyCorrection}),
+	trust.DefineOutcome(pb.CaseDecision_CORRECT, trust.Outcome{
+		Kinds: requests(), Offered: hasAccount, NeedsApproval: trust.IsAboutStaff, Validate: validateCorrection, Apply: applyCorrection,
+	}),
 	trust.DefineOutcome(pb.CaseDecision_ERASE, trust.Outcome{Kinds: requests(), Offered: hasAccount, NeedsApproval: erasureNeedsApproval, Apply: applyErasure}),
-	trust.DefineOutcome(pb.CaseDecision_RESTRICT, trust.Outcome{Kinds: requests(), Offered: hasAccount, Apply: applyRestriction}),
+	trust.DefineOutcome(pb.CaseDecision_RESTRICT, trust.Outcome{Kinds: requests(), Offered: hasAccount, NeedsApproval: trust.IsAboutStaff, Apply: applyRestriction}),
 	entity.Command(restrict),
 	entity.Query(getRestriction),
 	entity.Command(endRestriction),

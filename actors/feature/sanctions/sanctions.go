@@ -23,7 +23,7 @@ var Feature = entity.Feature{Name: "sanctions", Parts: []entity.Part{
 	entity.After(onCaseUpdated),
 
 	trust.DefineOutcome(pb.CaseDecision_SANCTION, trust.Outcome{
-		Kinds: []pb.Case_Kind{pb.Case_REPORT}, Offered: canSanction, Validate: validateSanction, Apply: applySanction,
+		Kinds: []pb.Case_Kind{pb.Case_REPORT}, Offered: canSanction, NeedsApproval: trust.IsAboutStaff, Validate: validateSanction, Apply: applySanction,
 	}),
 	entity.Query(history),
 	entity.Command(lift),

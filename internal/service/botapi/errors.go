@@ -145,6 +145,10 @@ func translateError(err error) *apiError {
 	switch {
 	case native.Code == entity.Exhausted, native.Code == entity.Overloaded: // The call had no effect, so a retry is safe.
 		return tooManyRequests(time.Second)
+	case native.RetryAfter() > 0: // A daily budget or quota is used up.
+		e := newError(native.Code.HTTP(), "%s", native.Msg)
+		e.retryAfter = int(native.RetryAfter() / time.Second)
+		return e
 	case native.Code.HTTP() >= http.StatusInternalServerError:
 		return newError(native.Code.HTTP(), "%s", native.Msg)
 	case lacksRight(native):

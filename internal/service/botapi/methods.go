@@ -81,6 +81,14 @@ func listMethods() []*method {
 	}
 }
 
+// Methods returns the names of the supported methods.
+func Methods() (names []string) {
+	for _, m := range listMethods() {
+		names = append(names, m.name)
+	}
+	return names
+}
+
 // A method is a method of the Bot API.
 type method struct {
 	name string

@@ -58,7 +58,8 @@ func apiErrorOf(p *httpapi.Problem) *apiError {
 	}
 	status, kind := 400, "illegal_argument"
 	switch code := p.Err.Code; {
-	case code == entity.Exhausted, strings.Contains(p.Reason, "quota"), p.Reason == "too_many_sign_in_attempts", p.Reason == "file_storage_full":
+	case code == entity.Exhausted, strings.Contains(p.Reason, "quota"), code == entity.TooLarge && p.RetryAfter > 0,
+		p.Reason == "too_many_sign_in_attempts", p.Reason == "file_storage_full":
 		status, kind = 429, "resource_limited"
 	case p.Status == 401:
 		status, kind = 401, "unauthorized"

@@ -111,7 +111,7 @@ func (s *Service) send(ctx context.Context, caller entity.Caller, req *pb.SendEn
 	for i, user := range users {
 		if s.allow(caller, user, len(envelopes[user])) {
 			calls[i] = invoke.Start(s.Node, s.Registry, caller, &pb.DeliverEnvelopesRequest{
-				UserId: user, Envelopes: envelopes[user], KeysOnly: req.ConversationId != 0, Member: members[user],
+				UserId: user, Envelopes: envelopes[user], KeysOnly: req.ConversationId != 0, Member: members[user], ConversationId: req.ConversationId,
 			})
 		}
 	}
