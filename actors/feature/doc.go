@@ -51,6 +51,8 @@
 //     NO_SIDE_EFFECTS.
 //   - Set yields: true if any member can cause many tells with the method. Under backpressure the
 //     server then rejects the method and delays its timers.
+//   - Daily budgets apply to every command whose caller has a device, so a service must pass on its
+//     client's Caller. See budget_exempt in options.proto for the exceptions.
 //   - If other users see a command's effect, set limited: PRIVATE_ONLY or DENY, so that users who
 //     are limited for spam cannot reach strangers with it.
 //   - If a command changes a setting of the account, set setting: true, so that the user's security

@@ -22,13 +22,13 @@ type User struct {
 const keyBit, botBit = 1 << 62, 1 << 59
 
 // UserOf returns the rate limit key for a caller. A server key has a single bucket, no matter which user
-// it acts as.
+// it acts as. A user's bots share one bucket, which is separate from the user's.
 func UserOf(c entity.Caller) User {
 	if key := c.Key(); key != "" {
 		return User{c.Tenant, keyBit | entity.UserNumber(c.Tenant, key)}
 	}
 	if entity.IsBot(c.User) {
-		return User{c.Tenant, botBit | c.Number}
+		return User{c.Tenant, botBit | c.Account()}
 	}
 	return User{c.Tenant, c.Number}
 }

@@ -29,11 +29,11 @@ func TestBudget_CoversEveryEndpoint(t *testing.T) {
 		t.Skip("the daily budgets would reset during the test")
 	}
 	a := newApp(t)
-	a.users("ann", "bob", "cat", "dan")
+	a.users("ann", "bob", "cat", "dan", "eve")
 	const chat = `{"groupname":"Shop","name":"Shop","description":"Tea","public":true,"owner":"ann","members":["bob"]}`
 	group := a.rest("POST chatgroups", chat).want(200, "").get("data.groupid")
 	room := a.rest("POST chatrooms", chat).want(200, "").get("data.id")
-	a.rest("PUT metadata/user/cat", "sign=old").want(200, "")
+	a.rest("POST users/eve/deactivate", "").want(200, "")
 	a.server.AwaitSettled()
 	a.admin("tenants/set", map[string]any{"tenant": a.name, "settings": map[string]string{"policy.tenant_daily_write_bytes": "4"}})
 
@@ -50,7 +50,8 @@ func TestBudget_CoversEveryEndpoint(t *testing.T) {
 		"POST messages/users":              `{"to":["bob"],"from":"ann",` + hello + `}`,
 		"POST messages/chatgroups":         `{"to":["` + group + `"],"from":"ann",` + hello + `}`,
 	}
-	paths := strings.NewReplacer("chatgroups/{id}", "chatgroups/"+group, "chatrooms/{id}", "chatrooms/"+room, "{user}", "cat", "{other}", "dan")
+	paths := strings.NewReplacer("chatgroups/{id}", "chatgroups/"+group, "chatrooms/{id}", "chatrooms/"+room, "{user}/activate", "eve/activate",
+		"{user}", "cat", "{other}", "dan")
 	for _, endpoint := range easemob.Endpoints() {
 		if strings.HasPrefix(endpoint, "GET ") || strings.HasPrefix(endpoint, "DELETE ") || slices.Contains(budgetExemptions, endpoint) {
 			continue

@@ -34,6 +34,9 @@ func onMessageSent(tx *entity.Tx, message *pb.MessageSent) error {
 	if assistant == "" {
 		return nil
 	}
+	if by := tx.Caller(); by.Account() != by.Number { // Each of a user's bots would have its own daily quota.
+		return nil
+	}
 	me, here := conversation.Member(tx, tx.Caller().User)
 	if !here { // The message was sent by the server.
 		return nil
