@@ -29,7 +29,7 @@ var (
 var (
 	botRequestsPerMinute = policy.NewInt("bot_requests_per_minute", 12_000, policy.Setting[int]{Unit: "requests", Min: 0, Max: 6_000_000,
 		Profiles: map[string]int{"bench": 0},
-		About:    "limits each bot's calls of the Bot API, with bursts of up to a tenth of this number. Zero means no limit."})
+		About:    "limits the calls of the Bot API by all bots of one owner, with bursts of up to a tenth of this number. Zero means no limit."})
 	BotMessagesPerSecond = policy.NewInt("bot_messages_per_second", 30, policy.Setting[int]{Unit: "messages", Min: 0, Max: 100_000,
 		Profiles: map[string]int{"bench": 0},
 		About:    "limits the messages that a bot sends to all chats together, after a burst of 100. Zero means no limit. The default matches Telegram."})

@@ -221,3 +221,21 @@ func TestAssistants_DirectChatCountsAsAcquaintanceForEgress(t *testing.T) {
 		t.Errorf("the post leaves = %v before its author has answered in a chat, and %v afterwards", unanswered, leaves())
 	}
 }
+
+func TestAssistants_DoNotAnswerUsersBots(t *testing.T) {
+	t.Parallel()
+	s := newServer(t)
+	s.enableAssistant("dev")
+	owner := s.SignUp("ann")
+	s.CallInternal(entity.BotCaller(1, "bot~shop_bot", "ann"), "Bots.Init", &pb.InitBotRequest{
+		BotId: "bot~shop_bot", Bot: &pb.Bot{OwnerId: "ann", Info: &pb.BotInfo{BotId: "bot~shop_bot", Settings: &pb.BotSettings{}}},
+	})
+	group := s.CreateGroup(owner)
+	do[*pb.InviteResponse](s, owner, "Groups.Invite", &pb.InviteRequest{ConversationId: group, UserIds: []string{assistant, "bot~shop_bot"}})
+	for want, asker := range []entity.Caller{entity.BotCaller(1, "bot~shop_bot", "ann"), owner} {
+		do[*pb.SendResponse](s, asker, "Messages.Send", &pb.SendRequest{ConversationId: group, Content: mentionOf(assistant)})
+		if got := s.CountRows("OpenAnswer"); got != want {
+			t.Errorf("after a question by %s, %d answers are open, want %d", asker.User, got, want)
+		}
+	}
+}
