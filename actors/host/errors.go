@@ -23,6 +23,8 @@ var (
 		"this file would exceed your daily upload limit; send a smaller file, or try again tomorrow")
 	errTenantDailyUploadLimit = entity.DefineError(entity.TooLarge, "tenant_daily_upload_limit",
 		"this file would exceed this server's daily upload limit; send a smaller file, or try again tomorrow")
+	errDailyMessageLimit = entity.DefineError(entity.TooLarge, "daily_message_limit",
+		"you have reached your daily message limit; try again tomorrow")
 	errTenantMessageQuota = entity.DefineError(entity.TooLarge, "tenant_message_quota",
 		"this app has reached its daily message quota; try again after midnight UTC")
 	errQueryCanceled = entity.DefineError(entity.Expired, "query_canceled",

@@ -151,10 +151,11 @@ func (r *Replica) dailyBudgetOf(t *tenancy.Tenant, b *dailyBudget) *dailyBudget 
 }
 
 type accountCounters struct {
-	used    [resourceCount]int64
-	counted [resourceCount]int64 // the part of used that is included in the tenant's total
-	light   int64                // bytes of rows written while the tenant had only its last share left
-	grace   *graceCounters       // nil until the account is over budget
+	used     [resourceCount]int64
+	counted  [resourceCount]int64 // the part of used that is included in the tenant's total
+	light    int64                // bytes of rows written while the tenant had only its last share left
+	messages int                  // those that count toward the tenant's message quota
+	grace    *graceCounters       // nil until the account is over budget
 }
 
 // isBudgeted reports whether a device, a bot or a server key caused the call, through any method. Work that the
@@ -176,6 +177,9 @@ func (b *dailyBudget) allowance(c *entity.Call, now time.Time) (a entity.Allowan
 	defer b.mu.Unlock()
 	account := b.accounts[c.Caller.Account()]
 	a.UploadBytes, a.UploadErr = b.remaining(resourceUploads, c, account)
+	if exceedsMessageShare(c, account.messages, b.policy) {
+		a.MessageErr = errDailyMessageLimit
+	}
 	left, err := b.remaining(resourceWrites, c, account)
 	if left > 0 {
 		return a
@@ -192,7 +196,7 @@ func (b *dailyBudget) allowance(c *entity.Call, now time.Time) (a entity.Allowan
 // withRetryTime adds the time until midnight UTC to the error of a daily budget or quota.
 func withRetryTime(err *entity.Error, now time.Time) *entity.Error {
 	switch err {
-	case errDailyStorageLimit, errTenantDailyStorageLimit, errDailyUploadLimit, errTenantDailyUploadLimit, errTenantMessageQuota:
+	case errDailyStorageLimit, errTenantDailyStorageLimit, errDailyUploadLimit, errTenantDailyUploadLimit, errDailyMessageLimit, errTenantMessageQuota:
 		return err.WithRetryAfter(time.Duration(secondsPerDay-now.Unix()%secondsPerDay) * time.Second)
 	}
 	return err
@@ -225,6 +229,9 @@ func (b *dailyBudget) charge(j *Job, out *entity.Outcome, now time.Time) {
 	account := b.accounts[c.Caller.Account()]
 	if left, _ := b.remaining(resourceWrites, c, account); left <= 0 && j.call != nil {
 		b.chargeGrace(c, &account, out.Writes)
+	}
+	if countsMessages(j.call) {
+		account.messages += int(out.Usage.Messages)
 	}
 	for r := range resourceCount {
 		limit, tenant := b.limits(r)

@@ -218,6 +218,22 @@ func TestDailyBudget_AppsCannotFillDisk(t *testing.T) {
 	}
 }
 
+func TestDailyBudget_SharesMessageQuota(t *testing.T) {
+	f := newBudgetFixture(1, nil)
+	tenancy.MessagesPerDay.Set(f.policy, 10_000)
+	bot := &entity.Call{Method: ordinaryMethod, Caller: entity.BotCaller(1, "bot~eve_bot", "eve")}
+	f.charge(&Job{call: bot}, &entity.Outcome{Writes: largeWrite.Writes, Usage: entity.Usage{Messages: 2500}}, time.Time{})
+	for caller, want := range map[entity.Caller]*entity.Error{
+		entity.UserCaller(1, "eve", "phone"):  errDailyMessageLimit,
+		entity.UserCaller(1, "ann", "phone"):  nil,
+		entity.KeyCaller(1, "backend", "eve"): nil,
+	} {
+		if got := f.allowance(&entity.Call{Method: ordinaryMethod, Caller: caller}, time.Time{}).MessageErr; got != want {
+			t.Errorf("%v: MessageErr = %v, want %v", caller, got, want)
+		}
+	}
+}
+
 func TestDailyBudget_CountsBackgroundWorkOfApps(t *testing.T) {
 	f := newBudgetFixture(1, nil)
 	f.charge(&Job{tell: &entity.Tell{}}, &largeWrite, time.Time{})
@@ -228,7 +244,7 @@ func TestDailyBudget_CountsBackgroundWorkOfApps(t *testing.T) {
 
 func TestDailyBudget_EvictionKeepsLargeAccounts(t *testing.T) {
 	b := &dailyBudget{policy: &policy.Policy{}}
-	j := &Job{call: &entity.Call{Caller: entity.UserCaller(1, "ann", "phone")}}
+	j := &Job{call: &entity.Call{Method: ordinaryMethod, Caller: entity.UserCaller(1, "ann", "phone")}}
 	out := &entity.Outcome{Writes: []entity.Write{{Key: []byte("k")}}, UploadBytes: 1 << 20}
 	ann := j.call.Caller.Number
 	for range maxTrackedAccounts + 1 {

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"kith/actors/entity"
+	"kith/actors/policy"
 	"kith/actors/tenancy"
 )
 
@@ -11,6 +12,19 @@ import (
 // sends itself, such as security alerts, are free.
 func countsMessages(c *entity.Call) bool {
 	return c != nil && isBudgeted(c) && !c.Method.IsEssential() && (!isServerWork(c) || c.Caller.Key() != "")
+}
+
+// minMessageShare is how many messages an account may send per day, however small its tenant's quota is.
+const minMessageShare = 1000
+
+// exceedsMessageShare reports whether an account has sent its share of the tenant's daily message quota. A server
+// key can use the whole quota.
+func exceedsMessageShare(c *entity.Call, sent int, p *policy.Policy) bool {
+	if sent < minMessageShare || c.Caller.Key() != "" || !countsMessages(c) {
+		return false
+	}
+	quota := tenancy.MessagesPerDay.Of(p)
+	return quota > 0 && sent >= quota/tenantShares
 }
 
 // account charges a job's outcome to the daily budgets and quotas, and tells a refused caller when they reset.

@@ -130,6 +130,29 @@ func TestBudget_IsSharedByClusterNodes(t *testing.T) {
 	wantContains(t, "the console", c.openConsole(t).request("/admin/storage/budgets", "{}"), `"account_limit":102400,"top":[{"id":"ann"`)
 }
 
+func TestBudget_FullDiskKeepsEssentialMethods(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	s := startServer(t, dir)
+	direct := s.OpenDirect(t)
+	own, theirs := s.SendText(t, "ann", direct, "hello"), s.SendText(t, "bob", direct, "spam")
+	s.connect(t, "ann", "laptop")
+	s.Close(t)
+	s = startServer(t, dir, "storage.min_free_bytes=1024GiB", smallBudget, "tenants.demo.policy.tenant_daily_write_bytes=1GiB")
+	if !s.DB.Low() {
+		t.Skip("this disk has more free space than the largest min_free_bytes")
+	}
+	ann := s.clientFor(t, "ann")
+	ann.call("Messages.Revoke", `{"conversation_id":%s,"seq":%d}`, direct, own)
+	ann.call("Reports.Send", `{"conversation_id":%s,"seq":%d,"reason":"SPAM"}`, direct, theirs)
+	ann.call("Devices.SignOut", `{"device_id":"laptop"}`)
+	ann.call("Accounts.Export", `{}`)
+	ann.call("Accounts.Delete", `{"user_id":"ann"}`)
+	if got := s.metric(t, "kith_budget_limit_bytes", "writes"); got != 4<<20 {
+		t.Errorf("the tenant's budget = %v, want 4 MiB", got)
+	}
+}
+
 func TestPurge_RunsEarlyOnNearlyFullDisk(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, t.TempDir(), "storage.min_free_bytes=1024GiB")
