@@ -17,7 +17,10 @@ type Allowance struct {
 }
 
 // Usage is what a Step adds to its tenant's metered usage.
-type Usage struct{ Messages, ActiveUsers int32 }
+type Usage struct {
+	Messages, ActiveUsers int32
+	ReceivedBytes         int64 // of uploads
+}
 
 // CountMessage meters a message that is sent as a signal. Emit meters the messages in a log.
 func (tx *Tx) CountMessage() { tx.usage.Messages++ }
@@ -25,14 +28,18 @@ func (tx *Tx) CountMessage() { tx.usage.Messages++ }
 // CountActiveUser meters a user's first connection of the day.
 func (tx *Tx) CountActiveUser() { tx.usage.ActiveUsers++ }
 
+// CountReceived counts bytes of an upload that have arrived against the tenant's daily upload budget.
+func (tx *Tx) CountReceived(bytes int64) { tx.usage.ReceivedBytes += bytes }
+
 // IsEssential reports whether the method deletes or exports data, or protects a user. A tenant's quotas
 // never reject such a method. A method that reaches other users is not essential, even if it stores nothing.
 func (m *Method) IsEssential() bool {
 	return m.Always || m.Urgent || m.Frees && m.Limited == pb.Op_LIMITED_UNSPECIFIED
 }
 
-// ChargeUpload counts bytes that will be stored outside the rows against the caller's daily upload
-// budget. It returns a TooLarge error if they do not fit. Nothing is charged if the Step fails.
+// ChargeUpload counts bytes that will be stored outside the rows against the account's daily upload
+// budget. It returns a TooLarge error if they do not fit that budget or the tenant's.
+// Nothing is charged if the Step fails.
 func (tx *Tx) ChargeUpload(bytes int64) error {
 	if a := tx.allowance; a.UploadErr != nil && tx.uploadBytes+bytes > a.UploadBytes {
 		return a.UploadErr

@@ -33,7 +33,7 @@ var (
 			"An account never gets more than a quarter of its tenant's budget. Keep the limit above max_file_bytes. 1 GiB is a few hundred photos."})
 	tenantUploadBytes = policy.NewInt("tenant_daily_upload_bytes", 32<<30, policy.Setting[int]{Unit: "bytes", Min: 0, Max: 1 << 50,
 		Profiles: map[string]int{"chatters": 128 << 30, "dev": 0, "bench": 0},
-		About: "limits the total size of the uploads that all accounts start per day (UTC). Zero means no limit. " +
+		About: "limits the bytes that all accounts upload per day (UTC). Zero means no limit. " +
 			"The last quarter is reserved for accounts that have uploaded little. 32 GiB covers the default budgets of 32 accounts."})
 )
 
@@ -220,6 +220,10 @@ func (b *dailyBudget) charge(j *Job, out *entity.Outcome, now time.Time) {
 	if !isBudgeted(c) {
 		if j.call == nil {
 			b.chargeBackground(out.Writes, now)
+		} else if out.Usage.ReceivedBytes > 0 { // The server reports the progress of encrypted files.
+			b.lock(now)
+			b.total[resourceUploads] += out.Usage.ReceivedBytes
+			b.mu.Unlock()
 		}
 		return
 	}
@@ -239,7 +243,9 @@ func (b *dailyBudget) charge(j *Job, out *entity.Outcome, now time.Time) {
 			account.light += bytes[r]
 		}
 		counted := bytes[r]
-		if limit > 0 && !c.Caller.IsApp() {
+		if r == resourceUploads {
+			counted = out.Usage.ReceivedBytes // Declaring a size costs nothing, so it must not use up the tenant's budget.
+		} else if limit > 0 && !c.Caller.IsApp() {
 			counted = min(counted, max(0, limit-account.used[r])) // An account's excess must not use up the tenant's budget.
 		}
 		b.total[r] += counted

@@ -15,6 +15,7 @@ const (
 	Quarter       Fraction = 1
 	Half          Fraction = 2
 	ThreeQuarters Fraction = 3
+	Whole         Fraction = 4
 )
 
 const (

@@ -213,6 +213,110 @@ func (*DeleteEncryptedFileResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_files_encrypted_files_proto_rawDescGZIP(), []int{3}
 }
 
+type AdmitEncryptedFileRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Bytes         uint64                 `protobuf:"varint,2,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	DeleteToken   string                 `protobuf:"bytes,3,opt,name=delete_token,json=deleteToken,proto3" json:"delete_token,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AdmitEncryptedFileRequest) Reset() {
+	*x = AdmitEncryptedFileRequest{}
+	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AdmitEncryptedFileRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AdmitEncryptedFileRequest) ProtoMessage() {}
+
+func (x *AdmitEncryptedFileRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AdmitEncryptedFileRequest.ProtoReflect.Descriptor instead.
+func (*AdmitEncryptedFileRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_files_encrypted_files_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *AdmitEncryptedFileRequest) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *AdmitEncryptedFileRequest) GetBytes() uint64 {
+	if x != nil {
+		return x.Bytes
+	}
+	return 0
+}
+
+func (x *AdmitEncryptedFileRequest) GetDeleteToken() string {
+	if x != nil {
+		return x.DeleteToken
+	}
+	return ""
+}
+
+type ReleaseEncryptedFileRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReleaseEncryptedFileRequest) Reset() {
+	*x = ReleaseEncryptedFileRequest{}
+	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReleaseEncryptedFileRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReleaseEncryptedFileRequest) ProtoMessage() {}
+
+func (x *ReleaseEncryptedFileRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReleaseEncryptedFileRequest.ProtoReflect.Descriptor instead.
+func (*ReleaseEncryptedFileRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_files_encrypted_files_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *ReleaseEncryptedFileRequest) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
 // In the internal requests, `shard` is BlobIndexShard(id).
 type CreateEncryptedFileRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -220,13 +324,14 @@ type CreateEncryptedFileRequest struct {
 	Id            string                 `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
 	Bytes         uint64                 `protobuf:"varint,3,opt,name=bytes,proto3" json:"bytes,omitempty"`
 	DeleteToken   string                 `protobuf:"bytes,4,opt,name=delete_token,json=deleteToken,proto3" json:"delete_token,omitempty"`
+	Uploader      uint64                 `protobuf:"varint,5,opt,name=uploader,proto3" json:"uploader,omitempty"` // A user's number.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *CreateEncryptedFileRequest) Reset() {
 	*x = CreateEncryptedFileRequest{}
-	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[4]
+	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -238,7 +343,7 @@ func (x *CreateEncryptedFileRequest) String() string {
 func (*CreateEncryptedFileRequest) ProtoMessage() {}
 
 func (x *CreateEncryptedFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[4]
+	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -251,7 +356,7 @@ func (x *CreateEncryptedFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateEncryptedFileRequest.ProtoReflect.Descriptor instead.
 func (*CreateEncryptedFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_encrypted_files_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_files_encrypted_files_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *CreateEncryptedFileRequest) GetShard() string {
@@ -282,6 +387,13 @@ func (x *CreateEncryptedFileRequest) GetDeleteToken() string {
 	return ""
 }
 
+func (x *CreateEncryptedFileRequest) GetUploader() uint64 {
+	if x != nil {
+		return x.Uploader
+	}
+	return 0
+}
+
 type CreateEncryptedFileResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	ExpiresAt     int64                  `protobuf:"varint,1,opt,name=expires_at,json=expiresAt,proto3" json:"expires_at,omitempty"`
@@ -291,7 +403,7 @@ type CreateEncryptedFileResponse struct {
 
 func (x *CreateEncryptedFileResponse) Reset() {
 	*x = CreateEncryptedFileResponse{}
-	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[5]
+	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -303,7 +415,7 @@ func (x *CreateEncryptedFileResponse) String() string {
 func (*CreateEncryptedFileResponse) ProtoMessage() {}
 
 func (x *CreateEncryptedFileResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[5]
+	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -316,7 +428,7 @@ func (x *CreateEncryptedFileResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateEncryptedFileResponse.ProtoReflect.Descriptor instead.
 func (*CreateEncryptedFileResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_encrypted_files_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_files_encrypted_files_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *CreateEncryptedFileResponse) GetExpiresAt() int64 {
@@ -336,7 +448,7 @@ type EncryptedUploadRequest struct {
 
 func (x *EncryptedUploadRequest) Reset() {
 	*x = EncryptedUploadRequest{}
-	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[6]
+	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -348,7 +460,7 @@ func (x *EncryptedUploadRequest) String() string {
 func (*EncryptedUploadRequest) ProtoMessage() {}
 
 func (x *EncryptedUploadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[6]
+	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -361,7 +473,7 @@ func (x *EncryptedUploadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EncryptedUploadRequest.ProtoReflect.Descriptor instead.
 func (*EncryptedUploadRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_encrypted_files_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_files_encrypted_files_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *EncryptedUploadRequest) GetShard() string {
@@ -391,7 +503,7 @@ type EncryptedFileProgressRequest struct {
 
 func (x *EncryptedFileProgressRequest) Reset() {
 	*x = EncryptedFileProgressRequest{}
-	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[7]
+	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -403,7 +515,7 @@ func (x *EncryptedFileProgressRequest) String() string {
 func (*EncryptedFileProgressRequest) ProtoMessage() {}
 
 func (x *EncryptedFileProgressRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[7]
+	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -416,7 +528,7 @@ func (x *EncryptedFileProgressRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EncryptedFileProgressRequest.ProtoReflect.Descriptor instead.
 func (*EncryptedFileProgressRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_encrypted_files_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_files_encrypted_files_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *EncryptedFileProgressRequest) GetShard() string {
@@ -466,7 +578,7 @@ type FinishEncryptedFileRequest struct {
 
 func (x *FinishEncryptedFileRequest) Reset() {
 	*x = FinishEncryptedFileRequest{}
-	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[8]
+	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -478,7 +590,7 @@ func (x *FinishEncryptedFileRequest) String() string {
 func (*FinishEncryptedFileRequest) ProtoMessage() {}
 
 func (x *FinishEncryptedFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[8]
+	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -491,7 +603,7 @@ func (x *FinishEncryptedFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishEncryptedFileRequest.ProtoReflect.Descriptor instead.
 func (*FinishEncryptedFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_encrypted_files_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_files_encrypted_files_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *FinishEncryptedFileRequest) GetShard() string {
@@ -532,7 +644,7 @@ type CancelEncryptedUploadRequest struct {
 
 func (x *CancelEncryptedUploadRequest) Reset() {
 	*x = CancelEncryptedUploadRequest{}
-	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[9]
+	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -544,7 +656,7 @@ func (x *CancelEncryptedUploadRequest) String() string {
 func (*CancelEncryptedUploadRequest) ProtoMessage() {}
 
 func (x *CancelEncryptedUploadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[9]
+	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -557,7 +669,7 @@ func (x *CancelEncryptedUploadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelEncryptedUploadRequest.ProtoReflect.Descriptor instead.
 func (*CancelEncryptedUploadRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_encrypted_files_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_files_encrypted_files_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *CancelEncryptedUploadRequest) GetShard() string {
@@ -584,7 +696,7 @@ type LocateEncryptedFileRequest struct {
 
 func (x *LocateEncryptedFileRequest) Reset() {
 	*x = LocateEncryptedFileRequest{}
-	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[10]
+	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -596,7 +708,7 @@ func (x *LocateEncryptedFileRequest) String() string {
 func (*LocateEncryptedFileRequest) ProtoMessage() {}
 
 func (x *LocateEncryptedFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[10]
+	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -609,7 +721,7 @@ func (x *LocateEncryptedFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LocateEncryptedFileRequest.ProtoReflect.Descriptor instead.
 func (*LocateEncryptedFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_encrypted_files_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_files_encrypted_files_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *LocateEncryptedFileRequest) GetShard() string {
@@ -631,13 +743,14 @@ type RemoveEncryptedFileRequest struct {
 	Shard         string                 `protobuf:"bytes,1,opt,name=shard,proto3" json:"shard,omitempty"`
 	Id            string                 `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
 	DeleteToken   string                 `protobuf:"bytes,3,opt,name=delete_token,json=deleteToken,proto3" json:"delete_token,omitempty"`
+	Force         bool                   `protobuf:"varint,4,opt,name=force,proto3" json:"force,omitempty"` // Deletes the file without its token.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RemoveEncryptedFileRequest) Reset() {
 	*x = RemoveEncryptedFileRequest{}
-	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[11]
+	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -649,7 +762,7 @@ func (x *RemoveEncryptedFileRequest) String() string {
 func (*RemoveEncryptedFileRequest) ProtoMessage() {}
 
 func (x *RemoveEncryptedFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[11]
+	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -662,7 +775,7 @@ func (x *RemoveEncryptedFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveEncryptedFileRequest.ProtoReflect.Descriptor instead.
 func (*RemoveEncryptedFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_encrypted_files_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_files_encrypted_files_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *RemoveEncryptedFileRequest) GetShard() string {
@@ -686,6 +799,57 @@ func (x *RemoveEncryptedFileRequest) GetDeleteToken() string {
 	return ""
 }
 
+func (x *RemoveEncryptedFileRequest) GetForce() bool {
+	if x != nil {
+		return x.Force
+	}
+	return false
+}
+
+type ReviewEncryptedFilesRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	After         string                 `protobuf:"bytes,1,opt,name=after,proto3" json:"after,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReviewEncryptedFilesRequest) Reset() {
+	*x = ReviewEncryptedFilesRequest{}
+	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReviewEncryptedFilesRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReviewEncryptedFilesRequest) ProtoMessage() {}
+
+func (x *ReviewEncryptedFilesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReviewEncryptedFilesRequest.ProtoReflect.Descriptor instead.
+func (*ReviewEncryptedFilesRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_files_encrypted_files_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *ReviewEncryptedFilesRequest) GetAfter() string {
+	if x != nil {
+		return x.After
+	}
+	return ""
+}
+
 type ExpireEncryptedFileRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -695,7 +859,7 @@ type ExpireEncryptedFileRequest struct {
 
 func (x *ExpireEncryptedFileRequest) Reset() {
 	*x = ExpireEncryptedFileRequest{}
-	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[12]
+	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -707,7 +871,7 @@ func (x *ExpireEncryptedFileRequest) String() string {
 func (*ExpireEncryptedFileRequest) ProtoMessage() {}
 
 func (x *ExpireEncryptedFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[12]
+	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -720,7 +884,7 @@ func (x *ExpireEncryptedFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpireEncryptedFileRequest.ProtoReflect.Descriptor instead.
 func (*ExpireEncryptedFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_encrypted_files_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_files_encrypted_files_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ExpireEncryptedFileRequest) GetId() string {
@@ -731,7 +895,7 @@ func (x *ExpireEncryptedFileRequest) GetId() string {
 }
 
 // An EncryptedFile is a row of a blob index shard. Its ID is also the name of its object. It identifies no
-// user or chat, and its times are rounded so that they cannot be matched to a message.
+// chat or recipient, and its times are rounded so that they cannot be matched to a message.
 type EncryptedFile struct {
 	state           protoimpl.MessageState `protogen:"open.v1"`
 	Bytes           uint64                 `protobuf:"varint,1,opt,name=bytes,proto3" json:"bytes,omitempty"`
@@ -744,13 +908,15 @@ type EncryptedFile struct {
 	Key             []byte                 `protobuf:"bytes,8,opt,name=key,proto3" json:"key,omitempty"`                                              // See OwnFile.
 	Object          string                 `protobuf:"bytes,9,opt,name=object,proto3" json:"object,omitempty"`                                        // The name of the object, if Files.ReplaceObject has changed it.
 	ReservedObject  string                 `protobuf:"bytes,10,opt,name=reserved_object,json=reservedObject,proto3" json:"reserved_object,omitempty"` // The name reserved for an encrypted copy. See Files.ReplaceObject.
+	Uploader        uint64                 `protobuf:"varint,11,opt,name=uploader,proto3" json:"uploader,omitempty"`                                  // A user's number. Version 1.0 did not record it.
+	Counted         bool                   `protobuf:"varint,12,opt,name=counted,proto3" json:"counted,omitempty"`                                    // See OwnFile.
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
 
 func (x *EncryptedFile) Reset() {
 	*x = EncryptedFile{}
-	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[13]
+	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -762,7 +928,7 @@ func (x *EncryptedFile) String() string {
 func (*EncryptedFile) ProtoMessage() {}
 
 func (x *EncryptedFile) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[13]
+	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -775,7 +941,7 @@ func (x *EncryptedFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EncryptedFile.ProtoReflect.Descriptor instead.
 func (*EncryptedFile) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_encrypted_files_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_files_encrypted_files_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *EncryptedFile) GetBytes() uint64 {
@@ -848,6 +1014,65 @@ func (x *EncryptedFile) GetReservedObject() string {
 	return ""
 }
 
+func (x *EncryptedFile) GetUploader() uint64 {
+	if x != nil {
+		return x.Uploader
+	}
+	return 0
+}
+
+func (x *EncryptedFile) GetCounted() bool {
+	if x != nil {
+		return x.Counted
+	}
+	return false
+}
+
+// An OwnEncryptedFile charges an encrypted file to its uploader. It is deleted with that file.
+type OwnEncryptedFile struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Bytes         uint64                 `protobuf:"varint,1,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *OwnEncryptedFile) Reset() {
+	*x = OwnEncryptedFile{}
+	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OwnEncryptedFile) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OwnEncryptedFile) ProtoMessage() {}
+
+func (x *OwnEncryptedFile) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_files_encrypted_files_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OwnEncryptedFile.ProtoReflect.Descriptor instead.
+func (*OwnEncryptedFile) Descriptor() ([]byte, []int) {
+	return file_actors_feature_files_encrypted_files_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *OwnEncryptedFile) GetBytes() uint64 {
+	if x != nil {
+		return x.Bytes
+	}
+	return 0
+}
+
 var File_actors_feature_files_encrypted_files_proto protoreflect.FileDescriptor
 
 const file_actors_feature_files_encrypted_files_proto_rawDesc = "" +
@@ -863,12 +1088,19 @@ const file_actors_feature_files_encrypted_files_proto_rawDesc = "" +
 	"\x1aDeleteEncryptedFileRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12!\n" +
 	"\fdelete_token\x18\x02 \x01(\tR\vdeleteToken\"\x1d\n" +
-	"\x1bDeleteEncryptedFileResponse\"{\n" +
+	"\x1bDeleteEncryptedFileResponse\"d\n" +
+	"\x19AdmitEncryptedFileRequest\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
+	"\x05bytes\x18\x02 \x01(\x04R\x05bytes\x12!\n" +
+	"\fdelete_token\x18\x03 \x01(\tR\vdeleteToken\"-\n" +
+	"\x1bReleaseEncryptedFileRequest\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\"\x97\x01\n" +
 	"\x1aCreateEncryptedFileRequest\x12\x14\n" +
 	"\x05shard\x18\x01 \x01(\tR\x05shard\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x14\n" +
 	"\x05bytes\x18\x03 \x01(\x04R\x05bytes\x12!\n" +
-	"\fdelete_token\x18\x04 \x01(\tR\vdeleteToken\"<\n" +
+	"\fdelete_token\x18\x04 \x01(\tR\vdeleteToken\x12\x1a\n" +
+	"\buploader\x18\x05 \x01(\x04R\buploader\"<\n" +
 	"\x1bCreateEncryptedFileResponse\x12\x1d\n" +
 	"\n" +
 	"expires_at\x18\x01 \x01(\x03R\texpiresAt\">\n" +
@@ -891,13 +1123,16 @@ const file_actors_feature_files_encrypted_files_proto_rawDesc = "" +
 	"\x02id\x18\x02 \x01(\tR\x02id\"B\n" +
 	"\x1aLocateEncryptedFileRequest\x12\x14\n" +
 	"\x05shard\x18\x01 \x01(\tR\x05shard\x12\x0e\n" +
-	"\x02id\x18\x02 \x01(\tR\x02id\"e\n" +
+	"\x02id\x18\x02 \x01(\tR\x02id\"{\n" +
 	"\x1aRemoveEncryptedFileRequest\x12\x14\n" +
 	"\x05shard\x18\x01 \x01(\tR\x05shard\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12!\n" +
-	"\fdelete_token\x18\x03 \x01(\tR\vdeleteToken\",\n" +
+	"\fdelete_token\x18\x03 \x01(\tR\vdeleteToken\x12\x14\n" +
+	"\x05force\x18\x04 \x01(\bR\x05force\"3\n" +
+	"\x1bReviewEncryptedFilesRequest\x12\x14\n" +
+	"\x05after\x18\x01 \x01(\tR\x05after\",\n" +
 	"\x1aExpireEncryptedFileRequest\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\tR\x02id\"\x84\x03\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\"\xba\x03\n" +
 	"\rEncryptedFile\x12\x14\n" +
 	"\x05bytes\x18\x01 \x01(\x04R\x05bytes\x12\x1d\n" +
 	"\n" +
@@ -910,20 +1145,30 @@ const file_actors_feature_files_encrypted_files_proto_rawDesc = "" +
 	"\x03key\x18\b \x01(\fB\x03\x80\x01\x01R\x03key\x12\x16\n" +
 	"\x06object\x18\t \x01(\tR\x06object\x12'\n" +
 	"\x0freserved_object\x18\n" +
-	" \x01(\tR\x0ereservedObject:C\x9a\xb5\x18?\b\xd8\x06\x1a-to deliver the attachments of encrypted chats0\x03@\x01J\x01\bR\x02idX\x012\xe5\a\n" +
+	" \x01(\tR\x0ereservedObject\x12\x1a\n" +
+	"\buploader\x18\v \x01(\x04R\buploader\x12\x18\n" +
+	"\acounted\x18\f \x01(\bR\acounted:C\x9a\xb5\x18?\b\xd8\x06\x1a-to deliver the attachments of encrypted chats0\x03@\x01J\x01\bR\x02idX\x01\"z\n" +
+	"\x10OwnEncryptedFile\x12\x14\n" +
+	"\x05bytes\x18\x01 \x01(\x04R\x05bytes:P\x9a\xb5\x18L\b\xd9\x06\x1a\x1dto enforce your storage limit*\x1bfiles/encrypted_attachments0\x01@\x01J\x01\bR\x02idX\x012\x85\n" +
+	"\n" +
 	"\x0eEncryptedFiles\x12Z\n" +
 	"\x05Begin\x12\".kith.v1.BeginEncryptedFileRequest\x1a#.kith.v1.BeginEncryptedFileResponse\"\b\x8a\xb5\x18\x04@\x01`\x01\x12_\n" +
 	"\x06Delete\x12#.kith.v1.DeleteEncryptedFileRequest\x1a$.kith.v1.DeleteEncryptedFileResponse\"\n" +
-	"\x8a\xb5\x18\x060\x01@\x01`\x01\x12f\n" +
+	"\x8a\xb5\x18\x060\x01@\x01`\x01\x12]\n" +
+	"\x05Admit\x12\".kith.v1.AdmitEncryptedFileRequest\x1a$.kith.v1.CreateEncryptedFileResponse\"\n" +
+	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12c\n" +
+	"\aRelease\x12$.kith.v1.ReleaseEncryptedFileRequest\x1a$.kith.v1.DeleteEncryptedFileResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12f\n" +
 	"\x06Create\x12#.kith.v1.CreateEncryptedFileRequest\x1a$.kith.v1.CreateEncryptedFileResponse\"\x11\x8a\xb5\x18\r\b\x04\x12\x05shard(\x01@\x01\x12X\n" +
 	"\x06Upload\x12\x1f.kith.v1.EncryptedUploadRequest\x1a\x17.kith.v1.UploadResponse\"\x14\x8a\xb5\x18\r\b\x04\x12\x05shard(\x01@\x01\x90\x02\x01\x12c\n" +
 	"\bProgress\x12%.kith.v1.EncryptedFileProgressRequest\x1a\x1d.kith.v1.FileProgressResponse\"\x11\x8a\xb5\x18\r\b\x04\x12\x05shard(\x01@\x01\x12]\n" +
 	"\x06Finish\x12#.kith.v1.FinishEncryptedFileRequest\x1a\x1b.kith.v1.FinishFileResponse\"\x11\x8a\xb5\x18\r\b\x04\x12\x05shard(\x01@\x01\x12j\n" +
 	"\x06Cancel\x12%.kith.v1.CancelEncryptedUploadRequest\x1a$.kith.v1.DeleteEncryptedFileResponse\"\x13\x8a\xb5\x18\x0f\b\x04\x12\x05shard(\x010\x01@\x01\x12`\n" +
 	"\x06Locate\x12#.kith.v1.LocateEncryptedFileRequest\x1a\x1b.kith.v1.LocateFileResponse\"\x14\x8a\xb5\x18\r\b\x04\x12\x05shard(\x01@\x01\x90\x02\x01\x12h\n" +
-	"\x06Remove\x12#.kith.v1.RemoveEncryptedFileRequest\x1a$.kith.v1.DeleteEncryptedFileResponse\"\x13\x8a\xb5\x18\x0f\b\x04\x12\x05shard(\x010\x01@\x01\x12X\n" +
-	"\x06Expire\x12#.kith.v1.ExpireEncryptedFileRequest\x1a\x1b.kith.v1.ExpireFileResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01B\xbf\x01\xaa\xb6\x18\xaa\x01\n" +
-	"-to deliver the attachments of encrypted chats\x1aVчтобы доставлять вложения зашифрованных чатов\"!用于传递加密聊天的附件Z\x0ekith/actors/pbb\x06proto3"
+	"\x06Remove\x12#.kith.v1.RemoveEncryptedFileRequest\x1a$.kith.v1.DeleteEncryptedFileResponse\"\x13\x8a\xb5\x18\x0f\b\x04\x12\x05shard(\x010\x01@\x01\x12Z\n" +
+	"\x06Review\x12$.kith.v1.ReviewEncryptedFilesRequest\x1a\x1c.kith.v1.ReviewFilesResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12X\n" +
+	"\x06Expire\x12#.kith.v1.ExpireEncryptedFileRequest\x1a\x1b.kith.v1.ExpireFileResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01B\x95\x02\xaa\xb6\x18\xaa\x01\n" +
+	"-to deliver the attachments of encrypted chats\x1aVчтобы доставлять вложения зашифрованных чатов\"!用于传递加密聊天的附件\xaa\xb6\x18R\n" +
+	"\x15encrypted attachments\x1a+зашифрованные вложения\"\f加密附件Z\x0ekith/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_files_encrypted_files_proto_rawDescOnce sync.Once
@@ -937,51 +1182,62 @@ func file_actors_feature_files_encrypted_files_proto_rawDescGZIP() []byte {
 	return file_actors_feature_files_encrypted_files_proto_rawDescData
 }
 
-var file_actors_feature_files_encrypted_files_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
+var file_actors_feature_files_encrypted_files_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
 var file_actors_feature_files_encrypted_files_proto_goTypes = []any{
 	(*BeginEncryptedFileRequest)(nil),    // 0: kith.v1.BeginEncryptedFileRequest
 	(*BeginEncryptedFileResponse)(nil),   // 1: kith.v1.BeginEncryptedFileResponse
 	(*DeleteEncryptedFileRequest)(nil),   // 2: kith.v1.DeleteEncryptedFileRequest
 	(*DeleteEncryptedFileResponse)(nil),  // 3: kith.v1.DeleteEncryptedFileResponse
-	(*CreateEncryptedFileRequest)(nil),   // 4: kith.v1.CreateEncryptedFileRequest
-	(*CreateEncryptedFileResponse)(nil),  // 5: kith.v1.CreateEncryptedFileResponse
-	(*EncryptedUploadRequest)(nil),       // 6: kith.v1.EncryptedUploadRequest
-	(*EncryptedFileProgressRequest)(nil), // 7: kith.v1.EncryptedFileProgressRequest
-	(*FinishEncryptedFileRequest)(nil),   // 8: kith.v1.FinishEncryptedFileRequest
-	(*CancelEncryptedUploadRequest)(nil), // 9: kith.v1.CancelEncryptedUploadRequest
-	(*LocateEncryptedFileRequest)(nil),   // 10: kith.v1.LocateEncryptedFileRequest
-	(*RemoveEncryptedFileRequest)(nil),   // 11: kith.v1.RemoveEncryptedFileRequest
-	(*ExpireEncryptedFileRequest)(nil),   // 12: kith.v1.ExpireEncryptedFileRequest
-	(*EncryptedFile)(nil),                // 13: kith.v1.EncryptedFile
-	(*UploadResponse)(nil),               // 14: kith.v1.UploadResponse
-	(*FileProgressResponse)(nil),         // 15: kith.v1.FileProgressResponse
-	(*FinishFileResponse)(nil),           // 16: kith.v1.FinishFileResponse
-	(*LocateFileResponse)(nil),           // 17: kith.v1.LocateFileResponse
-	(*ExpireFileResponse)(nil),           // 18: kith.v1.ExpireFileResponse
+	(*AdmitEncryptedFileRequest)(nil),    // 4: kith.v1.AdmitEncryptedFileRequest
+	(*ReleaseEncryptedFileRequest)(nil),  // 5: kith.v1.ReleaseEncryptedFileRequest
+	(*CreateEncryptedFileRequest)(nil),   // 6: kith.v1.CreateEncryptedFileRequest
+	(*CreateEncryptedFileResponse)(nil),  // 7: kith.v1.CreateEncryptedFileResponse
+	(*EncryptedUploadRequest)(nil),       // 8: kith.v1.EncryptedUploadRequest
+	(*EncryptedFileProgressRequest)(nil), // 9: kith.v1.EncryptedFileProgressRequest
+	(*FinishEncryptedFileRequest)(nil),   // 10: kith.v1.FinishEncryptedFileRequest
+	(*CancelEncryptedUploadRequest)(nil), // 11: kith.v1.CancelEncryptedUploadRequest
+	(*LocateEncryptedFileRequest)(nil),   // 12: kith.v1.LocateEncryptedFileRequest
+	(*RemoveEncryptedFileRequest)(nil),   // 13: kith.v1.RemoveEncryptedFileRequest
+	(*ReviewEncryptedFilesRequest)(nil),  // 14: kith.v1.ReviewEncryptedFilesRequest
+	(*ExpireEncryptedFileRequest)(nil),   // 15: kith.v1.ExpireEncryptedFileRequest
+	(*EncryptedFile)(nil),                // 16: kith.v1.EncryptedFile
+	(*OwnEncryptedFile)(nil),             // 17: kith.v1.OwnEncryptedFile
+	(*UploadResponse)(nil),               // 18: kith.v1.UploadResponse
+	(*FileProgressResponse)(nil),         // 19: kith.v1.FileProgressResponse
+	(*FinishFileResponse)(nil),           // 20: kith.v1.FinishFileResponse
+	(*LocateFileResponse)(nil),           // 21: kith.v1.LocateFileResponse
+	(*ReviewFilesResponse)(nil),          // 22: kith.v1.ReviewFilesResponse
+	(*ExpireFileResponse)(nil),           // 23: kith.v1.ExpireFileResponse
 }
 var file_actors_feature_files_encrypted_files_proto_depIdxs = []int32{
 	0,  // 0: kith.v1.EncryptedFiles.Begin:input_type -> kith.v1.BeginEncryptedFileRequest
 	2,  // 1: kith.v1.EncryptedFiles.Delete:input_type -> kith.v1.DeleteEncryptedFileRequest
-	4,  // 2: kith.v1.EncryptedFiles.Create:input_type -> kith.v1.CreateEncryptedFileRequest
-	6,  // 3: kith.v1.EncryptedFiles.Upload:input_type -> kith.v1.EncryptedUploadRequest
-	7,  // 4: kith.v1.EncryptedFiles.Progress:input_type -> kith.v1.EncryptedFileProgressRequest
-	8,  // 5: kith.v1.EncryptedFiles.Finish:input_type -> kith.v1.FinishEncryptedFileRequest
-	9,  // 6: kith.v1.EncryptedFiles.Cancel:input_type -> kith.v1.CancelEncryptedUploadRequest
-	10, // 7: kith.v1.EncryptedFiles.Locate:input_type -> kith.v1.LocateEncryptedFileRequest
-	11, // 8: kith.v1.EncryptedFiles.Remove:input_type -> kith.v1.RemoveEncryptedFileRequest
-	12, // 9: kith.v1.EncryptedFiles.Expire:input_type -> kith.v1.ExpireEncryptedFileRequest
-	1,  // 10: kith.v1.EncryptedFiles.Begin:output_type -> kith.v1.BeginEncryptedFileResponse
-	3,  // 11: kith.v1.EncryptedFiles.Delete:output_type -> kith.v1.DeleteEncryptedFileResponse
-	5,  // 12: kith.v1.EncryptedFiles.Create:output_type -> kith.v1.CreateEncryptedFileResponse
-	14, // 13: kith.v1.EncryptedFiles.Upload:output_type -> kith.v1.UploadResponse
-	15, // 14: kith.v1.EncryptedFiles.Progress:output_type -> kith.v1.FileProgressResponse
-	16, // 15: kith.v1.EncryptedFiles.Finish:output_type -> kith.v1.FinishFileResponse
-	3,  // 16: kith.v1.EncryptedFiles.Cancel:output_type -> kith.v1.DeleteEncryptedFileResponse
-	17, // 17: kith.v1.EncryptedFiles.Locate:output_type -> kith.v1.LocateFileResponse
-	3,  // 18: kith.v1.EncryptedFiles.Remove:output_type -> kith.v1.DeleteEncryptedFileResponse
-	18, // 19: kith.v1.EncryptedFiles.Expire:output_type -> kith.v1.ExpireFileResponse
-	10, // [10:20] is the sub-list for method output_type
-	0,  // [0:10] is the sub-list for method input_type
+	4,  // 2: kith.v1.EncryptedFiles.Admit:input_type -> kith.v1.AdmitEncryptedFileRequest
+	5,  // 3: kith.v1.EncryptedFiles.Release:input_type -> kith.v1.ReleaseEncryptedFileRequest
+	6,  // 4: kith.v1.EncryptedFiles.Create:input_type -> kith.v1.CreateEncryptedFileRequest
+	8,  // 5: kith.v1.EncryptedFiles.Upload:input_type -> kith.v1.EncryptedUploadRequest
+	9,  // 6: kith.v1.EncryptedFiles.Progress:input_type -> kith.v1.EncryptedFileProgressRequest
+	10, // 7: kith.v1.EncryptedFiles.Finish:input_type -> kith.v1.FinishEncryptedFileRequest
+	11, // 8: kith.v1.EncryptedFiles.Cancel:input_type -> kith.v1.CancelEncryptedUploadRequest
+	12, // 9: kith.v1.EncryptedFiles.Locate:input_type -> kith.v1.LocateEncryptedFileRequest
+	13, // 10: kith.v1.EncryptedFiles.Remove:input_type -> kith.v1.RemoveEncryptedFileRequest
+	14, // 11: kith.v1.EncryptedFiles.Review:input_type -> kith.v1.ReviewEncryptedFilesRequest
+	15, // 12: kith.v1.EncryptedFiles.Expire:input_type -> kith.v1.ExpireEncryptedFileRequest
+	1,  // 13: kith.v1.EncryptedFiles.Begin:output_type -> kith.v1.BeginEncryptedFileResponse
+	3,  // 14: kith.v1.EncryptedFiles.Delete:output_type -> kith.v1.DeleteEncryptedFileResponse
+	7,  // 15: kith.v1.EncryptedFiles.Admit:output_type -> kith.v1.CreateEncryptedFileResponse
+	3,  // 16: kith.v1.EncryptedFiles.Release:output_type -> kith.v1.DeleteEncryptedFileResponse
+	7,  // 17: kith.v1.EncryptedFiles.Create:output_type -> kith.v1.CreateEncryptedFileResponse
+	18, // 18: kith.v1.EncryptedFiles.Upload:output_type -> kith.v1.UploadResponse
+	19, // 19: kith.v1.EncryptedFiles.Progress:output_type -> kith.v1.FileProgressResponse
+	20, // 20: kith.v1.EncryptedFiles.Finish:output_type -> kith.v1.FinishFileResponse
+	3,  // 21: kith.v1.EncryptedFiles.Cancel:output_type -> kith.v1.DeleteEncryptedFileResponse
+	21, // 22: kith.v1.EncryptedFiles.Locate:output_type -> kith.v1.LocateFileResponse
+	3,  // 23: kith.v1.EncryptedFiles.Remove:output_type -> kith.v1.DeleteEncryptedFileResponse
+	22, // 24: kith.v1.EncryptedFiles.Review:output_type -> kith.v1.ReviewFilesResponse
+	23, // 25: kith.v1.EncryptedFiles.Expire:output_type -> kith.v1.ExpireFileResponse
+	13, // [13:26] is the sub-list for method output_type
+	0,  // [0:13] is the sub-list for method input_type
 	0,  // [0:0] is the sub-list for extension type_name
 	0,  // [0:0] is the sub-list for extension extendee
 	0,  // [0:0] is the sub-list for field type_name
@@ -1000,7 +1256,7 @@ func file_actors_feature_files_encrypted_files_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_files_encrypted_files_proto_rawDesc), len(file_actors_feature_files_encrypted_files_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   14,
+			NumMessages:   18,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

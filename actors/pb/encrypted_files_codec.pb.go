@@ -43,6 +43,26 @@ func (m *DeleteEncryptedFileResponse) CloneVT() *DeleteEncryptedFileResponse {
 	return ProtoClone(m).(*DeleteEncryptedFileResponse)
 }
 
+func (m *AdmitEncryptedFileRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *AdmitEncryptedFileRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *AdmitEncryptedFileRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *AdmitEncryptedFileRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *AdmitEncryptedFileRequest) CloneVT() *AdmitEncryptedFileRequest {
+	return ProtoClone(m).(*AdmitEncryptedFileRequest)
+}
+
+func (m *ReleaseEncryptedFileRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *ReleaseEncryptedFileRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ReleaseEncryptedFileRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *ReleaseEncryptedFileRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ReleaseEncryptedFileRequest) CloneVT() *ReleaseEncryptedFileRequest {
+	return ProtoClone(m).(*ReleaseEncryptedFileRequest)
+}
+
 func (m *CreateEncryptedFileRequest) SizeVT() int                { return ProtoSize(m) }
 func (m *CreateEncryptedFileRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
 func (m *CreateEncryptedFileRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
@@ -123,6 +143,16 @@ func (m *RemoveEncryptedFileRequest) CloneVT() *RemoveEncryptedFileRequest {
 	return ProtoClone(m).(*RemoveEncryptedFileRequest)
 }
 
+func (m *ReviewEncryptedFilesRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *ReviewEncryptedFilesRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ReviewEncryptedFilesRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *ReviewEncryptedFilesRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ReviewEncryptedFilesRequest) CloneVT() *ReviewEncryptedFilesRequest {
+	return ProtoClone(m).(*ReviewEncryptedFilesRequest)
+}
+
 func (m *ExpireEncryptedFileRequest) SizeVT() int                { return ProtoSize(m) }
 func (m *ExpireEncryptedFileRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
 func (m *ExpireEncryptedFileRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
@@ -138,3 +168,11 @@ func (m *EncryptedFile) MarshalVT() ([]byte, error)                   { return P
 func (m *EncryptedFile) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
 func (m *EncryptedFile) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
 func (m *EncryptedFile) CloneVT() *EncryptedFile                      { return ProtoClone(m).(*EncryptedFile) }
+
+func (m *OwnEncryptedFile) SizeVT() int                { return ProtoSize(m) }
+func (m *OwnEncryptedFile) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *OwnEncryptedFile) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *OwnEncryptedFile) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *OwnEncryptedFile) CloneVT() *OwnEncryptedFile { return ProtoClone(m).(*OwnEncryptedFile) }

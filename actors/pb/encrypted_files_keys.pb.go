@@ -21,3 +21,22 @@ func (EncryptedFileKey) TakeFrom(b Key) (k EncryptedFileKey, rest Key) {
 	k.Id, b = b.TakeStr()
 	return k, b
 }
+
+// OwnEncryptedFileKey is the key of a row of OwnEncryptedFile.
+type OwnEncryptedFileKey struct {
+	Id string
+}
+
+// Row identifies the row type of this key. It always returns nil.
+func (OwnEncryptedFileKey) Row() *OwnEncryptedFile { return nil }
+
+// AppendTo appends the encoded key to b.
+func (k OwnEncryptedFileKey) AppendTo(b Key) Key {
+	return b.Str(k.Id)
+}
+
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
+func (OwnEncryptedFileKey) TakeFrom(b Key) (k OwnEncryptedFileKey, rest Key) {
+	k.Id, b = b.TakeStr()
+	return k, b
+}

@@ -70,7 +70,7 @@ func (x FileMetadata_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use FileMetadata_Kind.Descriptor instead.
 func (FileMetadata_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{76, 0}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{83, 0}
 }
 
 type OwnFile_State int32
@@ -122,7 +122,7 @@ func (x OwnFile_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use OwnFile_State.Descriptor instead.
 func (OwnFile_State) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{77, 0}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{84, 0}
 }
 
 type BeginFileRequest struct {
@@ -435,7 +435,8 @@ type ListFilesResponse struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Files  []*FileItem            `protobuf:"bytes,1,rep,name=files,proto3" json:"files,omitempty"`
 	Cursor string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // The cursor for the next page. Empty on the last page.
-	// The storage in use, including thumbnails and unfinished uploads. Each file counts as at least 16 KiB.
+	// The storage in use, including thumbnails, unfinished uploads, the attachments of encrypted chats and the files
+	// of the caller's bots. Each file counts as at least 16 KiB.
 	UsedBytes     uint64 `protobuf:"varint,3,opt,name=used_bytes,json=usedBytes,proto3" json:"used_bytes,omitempty"`
 	QuotaBytes    uint64 `protobuf:"varint,4,opt,name=quota_bytes,json=quotaBytes,proto3" json:"quota_bytes,omitempty"`
 	MaxFileBytes  uint64 `protobuf:"varint,5,opt,name=max_file_bytes,json=maxFileBytes,proto3" json:"max_file_bytes,omitempty"`
@@ -1227,7 +1228,8 @@ func (x *UploadRequest) GetRef() string {
 type UploadResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	File          *OwnFile               `protobuf:"bytes,1,opt,name=file,proto3" json:"file,omitempty"`
-	Object        string                 `protobuf:"bytes,2,opt,name=object,proto3" json:"object,omitempty"` // The name of the object that will store the upload.
+	Object        string                 `protobuf:"bytes,2,opt,name=object,proto3" json:"object,omitempty"`    // The name of the object that will store the upload.
+	Account       uint64                 `protobuf:"varint,3,opt,name=account,proto3" json:"account,omitempty"` // Set only for an encrypted file: the number of its uploader.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1274,6 +1276,13 @@ func (x *UploadResponse) GetObject() string {
 		return x.Object
 	}
 	return ""
+}
+
+func (x *UploadResponse) GetAccount() uint64 {
+	if x != nil {
+		return x.Account
+	}
+	return 0
 }
 
 type FileProgressRequest struct {
@@ -2226,6 +2235,323 @@ func (*ReviewFilesResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{40}
 }
 
+type FileUsageRequest struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Account uint64                 `protobuf:"varint,1,opt,name=account,proto3" json:"account,omitempty"`
+	// Fails with `file_storage_full` if the tenant is over its quota, which simultaneous calls of Begin can cause.
+	CheckTenant   bool `protobuf:"varint,2,opt,name=check_tenant,json=checkTenant,proto3" json:"check_tenant,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FileUsageRequest) Reset() {
+	*x = FileUsageRequest{}
+	mi := &file_actors_feature_files_files_proto_msgTypes[41]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FileUsageRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FileUsageRequest) ProtoMessage() {}
+
+func (x *FileUsageRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_files_files_proto_msgTypes[41]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FileUsageRequest.ProtoReflect.Descriptor instead.
+func (*FileUsageRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{41}
+}
+
+func (x *FileUsageRequest) GetAccount() uint64 {
+	if x != nil {
+		return x.Account
+	}
+	return 0
+}
+
+func (x *FileUsageRequest) GetCheckTenant() bool {
+	if x != nil {
+		return x.CheckTenant
+	}
+	return false
+}
+
+type FileUsageResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Bytes         uint64                 `protobuf:"varint,1,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FileUsageResponse) Reset() {
+	*x = FileUsageResponse{}
+	mi := &file_actors_feature_files_files_proto_msgTypes[42]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FileUsageResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FileUsageResponse) ProtoMessage() {}
+
+func (x *FileUsageResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_files_files_proto_msgTypes[42]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FileUsageResponse.ProtoReflect.Descriptor instead.
+func (*FileUsageResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{42}
+}
+
+func (x *FileUsageResponse) GetBytes() uint64 {
+	if x != nil {
+		return x.Bytes
+	}
+	return 0
+}
+
+type ChargeFileOwnerRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Bytes         int64                  `protobuf:"zigzag64,1,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ChargeFileOwnerRequest) Reset() {
+	*x = ChargeFileOwnerRequest{}
+	mi := &file_actors_feature_files_files_proto_msgTypes[43]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ChargeFileOwnerRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ChargeFileOwnerRequest) ProtoMessage() {}
+
+func (x *ChargeFileOwnerRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_files_files_proto_msgTypes[43]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ChargeFileOwnerRequest.ProtoReflect.Descriptor instead.
+func (*ChargeFileOwnerRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{43}
+}
+
+func (x *ChargeFileOwnerRequest) GetBytes() int64 {
+	if x != nil {
+		return x.Bytes
+	}
+	return 0
+}
+
+type ChargeFileTenantRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Bytes         int64                  `protobuf:"zigzag64,1,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ChargeFileTenantRequest) Reset() {
+	*x = ChargeFileTenantRequest{}
+	mi := &file_actors_feature_files_files_proto_msgTypes[44]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ChargeFileTenantRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ChargeFileTenantRequest) ProtoMessage() {}
+
+func (x *ChargeFileTenantRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_files_files_proto_msgTypes[44]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ChargeFileTenantRequest.ProtoReflect.Descriptor instead.
+func (*ChargeFileTenantRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{44}
+}
+
+func (x *ChargeFileTenantRequest) GetBytes() int64 {
+	if x != nil {
+		return x.Bytes
+	}
+	return 0
+}
+
+type ChargeFilesResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ChargeFilesResponse) Reset() {
+	*x = ChargeFilesResponse{}
+	mi := &file_actors_feature_files_files_proto_msgTypes[45]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ChargeFilesResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ChargeFilesResponse) ProtoMessage() {}
+
+func (x *ChargeFilesResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_files_files_proto_msgTypes[45]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ChargeFilesResponse.ProtoReflect.Descriptor instead.
+func (*ChargeFilesResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{45}
+}
+
+type PurgeFilesRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Account       uint64                 `protobuf:"varint,1,opt,name=account,proto3" json:"account,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PurgeFilesRequest) Reset() {
+	*x = PurgeFilesRequest{}
+	mi := &file_actors_feature_files_files_proto_msgTypes[46]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PurgeFilesRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PurgeFilesRequest) ProtoMessage() {}
+
+func (x *PurgeFilesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_files_files_proto_msgTypes[46]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PurgeFilesRequest.ProtoReflect.Descriptor instead.
+func (*PurgeFilesRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{46}
+}
+
+func (x *PurgeFilesRequest) GetAccount() uint64 {
+	if x != nil {
+		return x.Account
+	}
+	return 0
+}
+
+type PurgeFilesResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Files         uint32                 `protobuf:"varint,1,opt,name=files,proto3" json:"files,omitempty"` // Zero if no files were left.
+	Bytes         uint64                 `protobuf:"varint,2,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PurgeFilesResponse) Reset() {
+	*x = PurgeFilesResponse{}
+	mi := &file_actors_feature_files_files_proto_msgTypes[47]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PurgeFilesResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PurgeFilesResponse) ProtoMessage() {}
+
+func (x *PurgeFilesResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_files_files_proto_msgTypes[47]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PurgeFilesResponse.ProtoReflect.Descriptor instead.
+func (*PurgeFilesResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{47}
+}
+
+func (x *PurgeFilesResponse) GetFiles() uint32 {
+	if x != nil {
+		return x.Files
+	}
+	return 0
+}
+
+func (x *PurgeFilesResponse) GetBytes() uint64 {
+	if x != nil {
+		return x.Bytes
+	}
+	return 0
+}
+
 type LocateFileRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	File          *FilePlace             `protobuf:"bytes,1,opt,name=file,proto3" json:"file,omitempty"`
@@ -2235,7 +2561,7 @@ type LocateFileRequest struct {
 
 func (x *LocateFileRequest) Reset() {
 	*x = LocateFileRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[41]
+	mi := &file_actors_feature_files_files_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2247,7 +2573,7 @@ func (x *LocateFileRequest) String() string {
 func (*LocateFileRequest) ProtoMessage() {}
 
 func (x *LocateFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[41]
+	mi := &file_actors_feature_files_files_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2260,7 +2586,7 @@ func (x *LocateFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LocateFileRequest.ProtoReflect.Descriptor instead.
 func (*LocateFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{41}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *LocateFileRequest) GetFile() *FilePlace {
@@ -2282,7 +2608,7 @@ type LocateFileResponse struct {
 
 func (x *LocateFileResponse) Reset() {
 	*x = LocateFileResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[42]
+	mi := &file_actors_feature_files_files_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2294,7 +2620,7 @@ func (x *LocateFileResponse) String() string {
 func (*LocateFileResponse) ProtoMessage() {}
 
 func (x *LocateFileResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[42]
+	mi := &file_actors_feature_files_files_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2307,7 +2633,7 @@ func (x *LocateFileResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LocateFileResponse.ProtoReflect.Descriptor instead.
 func (*LocateFileResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{42}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *LocateFileResponse) GetObject() string {
@@ -2348,7 +2674,7 @@ type FindFileRequest struct {
 
 func (x *FindFileRequest) Reset() {
 	*x = FindFileRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[43]
+	mi := &file_actors_feature_files_files_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2360,7 +2686,7 @@ func (x *FindFileRequest) String() string {
 func (*FindFileRequest) ProtoMessage() {}
 
 func (x *FindFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[43]
+	mi := &file_actors_feature_files_files_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2373,7 +2699,7 @@ func (x *FindFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindFileRequest.ProtoReflect.Descriptor instead.
 func (*FindFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{43}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *FindFileRequest) GetOwner() uint64 {
@@ -2401,7 +2727,7 @@ type CheckAttachmentRequest struct {
 
 func (x *CheckAttachmentRequest) Reset() {
 	*x = CheckAttachmentRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[44]
+	mi := &file_actors_feature_files_files_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2413,7 +2739,7 @@ func (x *CheckAttachmentRequest) String() string {
 func (*CheckAttachmentRequest) ProtoMessage() {}
 
 func (x *CheckAttachmentRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[44]
+	mi := &file_actors_feature_files_files_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2426,7 +2752,7 @@ func (x *CheckAttachmentRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckAttachmentRequest.ProtoReflect.Descriptor instead.
 func (*CheckAttachmentRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{44}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *CheckAttachmentRequest) GetConversationId() uint64 {
@@ -2460,7 +2786,7 @@ type CheckAttachmentResponse struct {
 
 func (x *CheckAttachmentResponse) Reset() {
 	*x = CheckAttachmentResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[45]
+	mi := &file_actors_feature_files_files_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2472,7 +2798,7 @@ func (x *CheckAttachmentResponse) String() string {
 func (*CheckAttachmentResponse) ProtoMessage() {}
 
 func (x *CheckAttachmentResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[45]
+	mi := &file_actors_feature_files_files_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2485,7 +2811,7 @@ func (x *CheckAttachmentResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckAttachmentResponse.ProtoReflect.Descriptor instead.
 func (*CheckAttachmentResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{45}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *CheckAttachmentResponse) GetName() string {
@@ -2512,7 +2838,7 @@ type FindEvidenceFileRequest struct {
 
 func (x *FindEvidenceFileRequest) Reset() {
 	*x = FindEvidenceFileRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[46]
+	mi := &file_actors_feature_files_files_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2524,7 +2850,7 @@ func (x *FindEvidenceFileRequest) String() string {
 func (*FindEvidenceFileRequest) ProtoMessage() {}
 
 func (x *FindEvidenceFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[46]
+	mi := &file_actors_feature_files_files_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2537,7 +2863,7 @@ func (x *FindEvidenceFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindEvidenceFileRequest.ProtoReflect.Descriptor instead.
 func (*FindEvidenceFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{46}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *FindEvidenceFileRequest) GetCaseId() uint64 {
@@ -2564,7 +2890,7 @@ type ShareOwnFileRequest struct {
 
 func (x *ShareOwnFileRequest) Reset() {
 	*x = ShareOwnFileRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[47]
+	mi := &file_actors_feature_files_files_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2576,7 +2902,7 @@ func (x *ShareOwnFileRequest) String() string {
 func (*ShareOwnFileRequest) ProtoMessage() {}
 
 func (x *ShareOwnFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[47]
+	mi := &file_actors_feature_files_files_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2589,7 +2915,7 @@ func (x *ShareOwnFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareOwnFileRequest.ProtoReflect.Descriptor instead.
 func (*ShareOwnFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{47}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *ShareOwnFileRequest) GetCaseId() uint64 {
@@ -2616,7 +2942,7 @@ type ShareEvidenceFileRequest struct {
 
 func (x *ShareEvidenceFileRequest) Reset() {
 	*x = ShareEvidenceFileRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[48]
+	mi := &file_actors_feature_files_files_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2628,7 +2954,7 @@ func (x *ShareEvidenceFileRequest) String() string {
 func (*ShareEvidenceFileRequest) ProtoMessage() {}
 
 func (x *ShareEvidenceFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[48]
+	mi := &file_actors_feature_files_files_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2641,7 +2967,7 @@ func (x *ShareEvidenceFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareEvidenceFileRequest.ProtoReflect.Descriptor instead.
 func (*ShareEvidenceFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{48}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *ShareEvidenceFileRequest) GetCaseId() uint64 {
@@ -2670,7 +2996,7 @@ type ShareBlobRequest struct {
 
 func (x *ShareBlobRequest) Reset() {
 	*x = ShareBlobRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[49]
+	mi := &file_actors_feature_files_files_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2682,7 +3008,7 @@ func (x *ShareBlobRequest) String() string {
 func (*ShareBlobRequest) ProtoMessage() {}
 
 func (x *ShareBlobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[49]
+	mi := &file_actors_feature_files_files_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2695,7 +3021,7 @@ func (x *ShareBlobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareBlobRequest.ProtoReflect.Descriptor instead.
 func (*ShareBlobRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{49}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *ShareBlobRequest) GetCaseId() uint64 {
@@ -2737,7 +3063,7 @@ type AttachEvidenceFileRequest struct {
 
 func (x *AttachEvidenceFileRequest) Reset() {
 	*x = AttachEvidenceFileRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[50]
+	mi := &file_actors_feature_files_files_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2749,7 +3075,7 @@ func (x *AttachEvidenceFileRequest) String() string {
 func (*AttachEvidenceFileRequest) ProtoMessage() {}
 
 func (x *AttachEvidenceFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[50]
+	mi := &file_actors_feature_files_files_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2762,7 +3088,7 @@ func (x *AttachEvidenceFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttachEvidenceFileRequest.ProtoReflect.Descriptor instead.
 func (*AttachEvidenceFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{50}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *AttachEvidenceFileRequest) GetRef() string {
@@ -2794,7 +3120,7 @@ type ShareFileResponse struct {
 
 func (x *ShareFileResponse) Reset() {
 	*x = ShareFileResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[51]
+	mi := &file_actors_feature_files_files_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2806,7 +3132,7 @@ func (x *ShareFileResponse) String() string {
 func (*ShareFileResponse) ProtoMessage() {}
 
 func (x *ShareFileResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[51]
+	mi := &file_actors_feature_files_files_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2819,7 +3145,7 @@ func (x *ShareFileResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareFileResponse.ProtoReflect.Descriptor instead.
 func (*ShareFileResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{51}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{58}
 }
 
 type ReserveFilesRequest struct {
@@ -2833,7 +3159,7 @@ type ReserveFilesRequest struct {
 
 func (x *ReserveFilesRequest) Reset() {
 	*x = ReserveFilesRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[52]
+	mi := &file_actors_feature_files_files_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2845,7 +3171,7 @@ func (x *ReserveFilesRequest) String() string {
 func (*ReserveFilesRequest) ProtoMessage() {}
 
 func (x *ReserveFilesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[52]
+	mi := &file_actors_feature_files_files_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2858,7 +3184,7 @@ func (x *ReserveFilesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReserveFilesRequest.ProtoReflect.Descriptor instead.
 func (*ReserveFilesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{52}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *ReserveFilesRequest) GetRefs() []string {
@@ -2890,7 +3216,7 @@ type ReserveFilesResponse struct {
 
 func (x *ReserveFilesResponse) Reset() {
 	*x = ReserveFilesResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[53]
+	mi := &file_actors_feature_files_files_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2902,7 +3228,7 @@ func (x *ReserveFilesResponse) String() string {
 func (*ReserveFilesResponse) ProtoMessage() {}
 
 func (x *ReserveFilesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[53]
+	mi := &file_actors_feature_files_files_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2915,7 +3241,7 @@ func (x *ReserveFilesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReserveFilesResponse.ProtoReflect.Descriptor instead.
 func (*ReserveFilesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{53}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{60}
 }
 
 type DetachPageRequest struct {
@@ -2928,7 +3254,7 @@ type DetachPageRequest struct {
 
 func (x *DetachPageRequest) Reset() {
 	*x = DetachPageRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[54]
+	mi := &file_actors_feature_files_files_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2940,7 +3266,7 @@ func (x *DetachPageRequest) String() string {
 func (*DetachPageRequest) ProtoMessage() {}
 
 func (x *DetachPageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[54]
+	mi := &file_actors_feature_files_files_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2953,7 +3279,7 @@ func (x *DetachPageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DetachPageRequest.ProtoReflect.Descriptor instead.
 func (*DetachPageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{54}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *DetachPageRequest) GetFrom() uint64 {
@@ -2978,7 +3304,7 @@ type DetachPageResponse struct {
 
 func (x *DetachPageResponse) Reset() {
 	*x = DetachPageResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[55]
+	mi := &file_actors_feature_files_files_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2990,7 +3316,7 @@ func (x *DetachPageResponse) String() string {
 func (*DetachPageResponse) ProtoMessage() {}
 
 func (x *DetachPageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[55]
+	mi := &file_actors_feature_files_files_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3003,7 +3329,7 @@ func (x *DetachPageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DetachPageResponse.ProtoReflect.Descriptor instead.
 func (*DetachPageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{55}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{62}
 }
 
 type ForgetFilesPageRequest struct {
@@ -3016,7 +3342,7 @@ type ForgetFilesPageRequest struct {
 
 func (x *ForgetFilesPageRequest) Reset() {
 	*x = ForgetFilesPageRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[56]
+	mi := &file_actors_feature_files_files_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3028,7 +3354,7 @@ func (x *ForgetFilesPageRequest) String() string {
 func (*ForgetFilesPageRequest) ProtoMessage() {}
 
 func (x *ForgetFilesPageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[56]
+	mi := &file_actors_feature_files_files_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3041,7 +3367,7 @@ func (x *ForgetFilesPageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetFilesPageRequest.ProtoReflect.Descriptor instead.
 func (*ForgetFilesPageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{56}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *ForgetFilesPageRequest) GetUser() uint64 {
@@ -3066,7 +3392,7 @@ type ForgetFilesPageResponse struct {
 
 func (x *ForgetFilesPageResponse) Reset() {
 	*x = ForgetFilesPageResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[57]
+	mi := &file_actors_feature_files_files_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3078,7 +3404,7 @@ func (x *ForgetFilesPageResponse) String() string {
 func (*ForgetFilesPageResponse) ProtoMessage() {}
 
 func (x *ForgetFilesPageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[57]
+	mi := &file_actors_feature_files_files_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3091,7 +3417,7 @@ func (x *ForgetFilesPageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetFilesPageResponse.ProtoReflect.Descriptor instead.
 func (*ForgetFilesPageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{57}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{64}
 }
 
 type CloseOnceRequest struct {
@@ -3103,7 +3429,7 @@ type CloseOnceRequest struct {
 
 func (x *CloseOnceRequest) Reset() {
 	*x = CloseOnceRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[58]
+	mi := &file_actors_feature_files_files_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3115,7 +3441,7 @@ func (x *CloseOnceRequest) String() string {
 func (*CloseOnceRequest) ProtoMessage() {}
 
 func (x *CloseOnceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[58]
+	mi := &file_actors_feature_files_files_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3128,7 +3454,7 @@ func (x *CloseOnceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloseOnceRequest.ProtoReflect.Descriptor instead.
 func (*CloseOnceRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{58}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *CloseOnceRequest) GetSeq() uint64 {
@@ -3146,7 +3472,7 @@ type CloseOnceResponse struct {
 
 func (x *CloseOnceResponse) Reset() {
 	*x = CloseOnceResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[59]
+	mi := &file_actors_feature_files_files_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3158,7 +3484,7 @@ func (x *CloseOnceResponse) String() string {
 func (*CloseOnceResponse) ProtoMessage() {}
 
 func (x *CloseOnceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[59]
+	mi := &file_actors_feature_files_files_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3171,7 +3497,7 @@ func (x *CloseOnceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloseOnceResponse.ProtoReflect.Descriptor instead.
 func (*CloseOnceResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{59}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{66}
 }
 
 type RetainBlobRequest struct {
@@ -3186,7 +3512,7 @@ type RetainBlobRequest struct {
 
 func (x *RetainBlobRequest) Reset() {
 	*x = RetainBlobRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[60]
+	mi := &file_actors_feature_files_files_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3198,7 +3524,7 @@ func (x *RetainBlobRequest) String() string {
 func (*RetainBlobRequest) ProtoMessage() {}
 
 func (x *RetainBlobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[60]
+	mi := &file_actors_feature_files_files_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3211,7 +3537,7 @@ func (x *RetainBlobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetainBlobRequest.ProtoReflect.Descriptor instead.
 func (*RetainBlobRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{60}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *RetainBlobRequest) GetContent() string {
@@ -3250,7 +3576,7 @@ type RetainBlobResponse struct {
 
 func (x *RetainBlobResponse) Reset() {
 	*x = RetainBlobResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[61]
+	mi := &file_actors_feature_files_files_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3262,7 +3588,7 @@ func (x *RetainBlobResponse) String() string {
 func (*RetainBlobResponse) ProtoMessage() {}
 
 func (x *RetainBlobResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[61]
+	mi := &file_actors_feature_files_files_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3275,7 +3601,7 @@ func (x *RetainBlobResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetainBlobResponse.ProtoReflect.Descriptor instead.
 func (*RetainBlobResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{61}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{68}
 }
 
 type ReleaseBlobRequest struct {
@@ -3288,7 +3614,7 @@ type ReleaseBlobRequest struct {
 
 func (x *ReleaseBlobRequest) Reset() {
 	*x = ReleaseBlobRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[62]
+	mi := &file_actors_feature_files_files_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3300,7 +3626,7 @@ func (x *ReleaseBlobRequest) String() string {
 func (*ReleaseBlobRequest) ProtoMessage() {}
 
 func (x *ReleaseBlobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[62]
+	mi := &file_actors_feature_files_files_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3313,7 +3639,7 @@ func (x *ReleaseBlobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseBlobRequest.ProtoReflect.Descriptor instead.
 func (*ReleaseBlobRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{62}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *ReleaseBlobRequest) GetContent() string {
@@ -3338,7 +3664,7 @@ type ReleaseBlobResponse struct {
 
 func (x *ReleaseBlobResponse) Reset() {
 	*x = ReleaseBlobResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[63]
+	mi := &file_actors_feature_files_files_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3350,7 +3676,7 @@ func (x *ReleaseBlobResponse) String() string {
 func (*ReleaseBlobResponse) ProtoMessage() {}
 
 func (x *ReleaseBlobResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[63]
+	mi := &file_actors_feature_files_files_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3363,7 +3689,7 @@ func (x *ReleaseBlobResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseBlobResponse.ProtoReflect.Descriptor instead.
 func (*ReleaseBlobResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{63}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{70}
 }
 
 type GetBlobRequest struct {
@@ -3376,7 +3702,7 @@ type GetBlobRequest struct {
 
 func (x *GetBlobRequest) Reset() {
 	*x = GetBlobRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[64]
+	mi := &file_actors_feature_files_files_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3388,7 +3714,7 @@ func (x *GetBlobRequest) String() string {
 func (*GetBlobRequest) ProtoMessage() {}
 
 func (x *GetBlobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[64]
+	mi := &file_actors_feature_files_files_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3401,7 +3727,7 @@ func (x *GetBlobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBlobRequest.ProtoReflect.Descriptor instead.
 func (*GetBlobRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{64}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *GetBlobRequest) GetShard() string {
@@ -3429,7 +3755,7 @@ type GetBlobResponse struct {
 
 func (x *GetBlobResponse) Reset() {
 	*x = GetBlobResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[65]
+	mi := &file_actors_feature_files_files_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3441,7 +3767,7 @@ func (x *GetBlobResponse) String() string {
 func (*GetBlobResponse) ProtoMessage() {}
 
 func (x *GetBlobResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[65]
+	mi := &file_actors_feature_files_files_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3454,7 +3780,7 @@ func (x *GetBlobResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBlobResponse.ProtoReflect.Descriptor instead.
 func (*GetBlobResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{65}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *GetBlobResponse) GetObject() string {
@@ -3489,7 +3815,7 @@ type ObjectReplacement struct {
 
 func (x *ObjectReplacement) Reset() {
 	*x = ObjectReplacement{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[66]
+	mi := &file_actors_feature_files_files_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3501,7 +3827,7 @@ func (x *ObjectReplacement) String() string {
 func (*ObjectReplacement) ProtoMessage() {}
 
 func (x *ObjectReplacement) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[66]
+	mi := &file_actors_feature_files_files_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3514,7 +3840,7 @@ func (x *ObjectReplacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectReplacement.ProtoReflect.Descriptor instead.
 func (*ObjectReplacement) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{66}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *ObjectReplacement) GetOldObject() string {
@@ -3549,7 +3875,7 @@ type ReplaceObjectRequest struct {
 
 func (x *ReplaceObjectRequest) Reset() {
 	*x = ReplaceObjectRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[67]
+	mi := &file_actors_feature_files_files_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3561,7 +3887,7 @@ func (x *ReplaceObjectRequest) String() string {
 func (*ReplaceObjectRequest) ProtoMessage() {}
 
 func (x *ReplaceObjectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[67]
+	mi := &file_actors_feature_files_files_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3574,7 +3900,7 @@ func (x *ReplaceObjectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceObjectRequest.ProtoReflect.Descriptor instead.
 func (*ReplaceObjectRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{67}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *ReplaceObjectRequest) GetShard() string {
@@ -3611,7 +3937,7 @@ type ReplacePartObjectRequest struct {
 
 func (x *ReplacePartObjectRequest) Reset() {
 	*x = ReplacePartObjectRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[68]
+	mi := &file_actors_feature_files_files_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3623,7 +3949,7 @@ func (x *ReplacePartObjectRequest) String() string {
 func (*ReplacePartObjectRequest) ProtoMessage() {}
 
 func (x *ReplacePartObjectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[68]
+	mi := &file_actors_feature_files_files_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3636,7 +3962,7 @@ func (x *ReplacePartObjectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplacePartObjectRequest.ProtoReflect.Descriptor instead.
 func (*ReplacePartObjectRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{68}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *ReplacePartObjectRequest) GetCaseId() uint64 {
@@ -3683,7 +4009,7 @@ type ReplaceObjectResponse struct {
 
 func (x *ReplaceObjectResponse) Reset() {
 	*x = ReplaceObjectResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[69]
+	mi := &file_actors_feature_files_files_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3695,7 +4021,7 @@ func (x *ReplaceObjectResponse) String() string {
 func (*ReplaceObjectResponse) ProtoMessage() {}
 
 func (x *ReplaceObjectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[69]
+	mi := &file_actors_feature_files_files_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3708,7 +4034,7 @@ func (x *ReplaceObjectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceObjectResponse.ProtoReflect.Descriptor instead.
 func (*ReplaceObjectResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{69}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *ReplaceObjectResponse) GetAccepted() bool {
@@ -3727,7 +4053,7 @@ type DiscardedRequest struct {
 
 func (x *DiscardedRequest) Reset() {
 	*x = DiscardedRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[70]
+	mi := &file_actors_feature_files_files_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3739,7 +4065,7 @@ func (x *DiscardedRequest) String() string {
 func (*DiscardedRequest) ProtoMessage() {}
 
 func (x *DiscardedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[70]
+	mi := &file_actors_feature_files_files_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3752,7 +4078,7 @@ func (x *DiscardedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscardedRequest.ProtoReflect.Descriptor instead.
 func (*DiscardedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{70}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *DiscardedRequest) GetSeq() uint64 {
@@ -3771,7 +4097,7 @@ type DiscardedResponse struct {
 
 func (x *DiscardedResponse) Reset() {
 	*x = DiscardedResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[71]
+	mi := &file_actors_feature_files_files_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3783,7 +4109,7 @@ func (x *DiscardedResponse) String() string {
 func (*DiscardedResponse) ProtoMessage() {}
 
 func (x *DiscardedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[71]
+	mi := &file_actors_feature_files_files_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3796,7 +4122,7 @@ func (x *DiscardedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscardedResponse.ProtoReflect.Descriptor instead.
 func (*DiscardedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{71}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *DiscardedResponse) GetObject() string {
@@ -3815,7 +4141,7 @@ type ObjectDeletedRequest struct {
 
 func (x *ObjectDeletedRequest) Reset() {
 	*x = ObjectDeletedRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[72]
+	mi := &file_actors_feature_files_files_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3827,7 +4153,7 @@ func (x *ObjectDeletedRequest) String() string {
 func (*ObjectDeletedRequest) ProtoMessage() {}
 
 func (x *ObjectDeletedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[72]
+	mi := &file_actors_feature_files_files_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3840,7 +4166,7 @@ func (x *ObjectDeletedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectDeletedRequest.ProtoReflect.Descriptor instead.
 func (*ObjectDeletedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{72}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *ObjectDeletedRequest) GetSeq() uint64 {
@@ -3858,7 +4184,7 @@ type ObjectDeletedResponse struct {
 
 func (x *ObjectDeletedResponse) Reset() {
 	*x = ObjectDeletedResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[73]
+	mi := &file_actors_feature_files_files_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3870,7 +4196,7 @@ func (x *ObjectDeletedResponse) String() string {
 func (*ObjectDeletedResponse) ProtoMessage() {}
 
 func (x *ObjectDeletedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[73]
+	mi := &file_actors_feature_files_files_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3883,7 +4209,7 @@ func (x *ObjectDeletedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectDeletedResponse.ProtoReflect.Descriptor instead.
 func (*ObjectDeletedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{73}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{80}
 }
 
 // FileQuarantined is sent to the uploader's devices when a file is held for scanning, and again on each
@@ -3897,7 +4223,7 @@ type FileQuarantined struct {
 
 func (x *FileQuarantined) Reset() {
 	*x = FileQuarantined{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[74]
+	mi := &file_actors_feature_files_files_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3909,7 +4235,7 @@ func (x *FileQuarantined) String() string {
 func (*FileQuarantined) ProtoMessage() {}
 
 func (x *FileQuarantined) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[74]
+	mi := &file_actors_feature_files_files_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3922,7 +4248,7 @@ func (x *FileQuarantined) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileQuarantined.ProtoReflect.Descriptor instead.
 func (*FileQuarantined) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{74}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *FileQuarantined) GetRef() string {
@@ -3942,7 +4268,7 @@ type ObjectDiscarded struct {
 
 func (x *ObjectDiscarded) Reset() {
 	*x = ObjectDiscarded{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[75]
+	mi := &file_actors_feature_files_files_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3954,7 +4280,7 @@ func (x *ObjectDiscarded) String() string {
 func (*ObjectDiscarded) ProtoMessage() {}
 
 func (x *ObjectDiscarded) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[75]
+	mi := &file_actors_feature_files_files_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3967,7 +4293,7 @@ func (x *ObjectDiscarded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectDiscarded.ProtoReflect.Descriptor instead.
 func (*ObjectDiscarded) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{75}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *ObjectDiscarded) GetObject() string {
@@ -3997,7 +4323,7 @@ type FileMetadata struct {
 
 func (x *FileMetadata) Reset() {
 	*x = FileMetadata{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[76]
+	mi := &file_actors_feature_files_files_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4009,7 +4335,7 @@ func (x *FileMetadata) String() string {
 func (*FileMetadata) ProtoMessage() {}
 
 func (x *FileMetadata) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[76]
+	mi := &file_actors_feature_files_files_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4022,7 +4348,7 @@ func (x *FileMetadata) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileMetadata.ProtoReflect.Descriptor instead.
 func (*FileMetadata) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{76}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *FileMetadata) GetKind() FileMetadata_Kind {
@@ -4115,14 +4441,16 @@ type OwnFile struct {
 	Promised string `protobuf:"bytes,13,opt,name=promised,proto3" json:"promised,omitempty"` // During the upload, the content hash that the object must have.
 	Covers   uint32 `protobuf:"varint,14,opt,name=covers,proto3" json:"covers,omitempty"`    // How many of the references in `uses` are tribe covers.
 	// The random key that encrypts the upload and its object at rest. Empty if they are stored as plaintext.
-	Key           []byte `protobuf:"bytes,15,opt,name=key,proto3" json:"key,omitempty"`
+	Key []byte `protobuf:"bytes,15,opt,name=key,proto3" json:"key,omitempty"`
+	// Whether the unfinished upload counts toward the tenant's storage. Version 1.0 did not count uploads.
+	Counted       bool `protobuf:"varint,16,opt,name=counted,proto3" json:"counted,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *OwnFile) Reset() {
 	*x = OwnFile{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[77]
+	mi := &file_actors_feature_files_files_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4134,7 +4462,7 @@ func (x *OwnFile) String() string {
 func (*OwnFile) ProtoMessage() {}
 
 func (x *OwnFile) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[77]
+	mi := &file_actors_feature_files_files_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4147,7 +4475,7 @@ func (x *OwnFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnFile.ProtoReflect.Descriptor instead.
 func (*OwnFile) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{77}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *OwnFile) GetState() OwnFile_State {
@@ -4255,19 +4583,28 @@ func (x *OwnFile) GetKey() []byte {
 	return nil
 }
 
+func (x *OwnFile) GetCounted() bool {
+	if x != nil {
+		return x.Counted
+	}
+	return false
+}
+
 // FileSpace tracks a user's storage usage.
 type FileSpace struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Bytes         uint64                 `protobuf:"varint,1,opt,name=bytes,proto3" json:"bytes,omitempty"`
 	Uploads       uint32                 `protobuf:"varint,2,opt,name=uploads,proto3" json:"uploads,omitempty"` // The number of unfinished uploads.
 	LastId        uint64                 `protobuf:"varint,3,opt,name=last_id,json=lastId,proto3" json:"last_id,omitempty"`
+	BotBytes      uint64                 `protobuf:"varint,4,opt,name=bot_bytes,json=botBytes,proto3" json:"bot_bytes,omitempty"` // The sum of `bytes` over the user's bots.
+	Owner         uint64                 `protobuf:"varint,5,opt,name=owner,proto3" json:"owner,omitempty"`                       // For a bot, the number of the user whose `bot_bytes` includes `bytes`.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *FileSpace) Reset() {
 	*x = FileSpace{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[78]
+	mi := &file_actors_feature_files_files_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4279,7 +4616,7 @@ func (x *FileSpace) String() string {
 func (*FileSpace) ProtoMessage() {}
 
 func (x *FileSpace) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[78]
+	mi := &file_actors_feature_files_files_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4292,7 +4629,7 @@ func (x *FileSpace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileSpace.ProtoReflect.Descriptor instead.
 func (*FileSpace) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{78}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *FileSpace) GetBytes() uint64 {
@@ -4316,6 +4653,20 @@ func (x *FileSpace) GetLastId() uint64 {
 	return 0
 }
 
+func (x *FileSpace) GetBotBytes() uint64 {
+	if x != nil {
+		return x.BotBytes
+	}
+	return 0
+}
+
+func (x *FileSpace) GetOwner() uint64 {
+	if x != nil {
+		return x.Owner
+	}
+	return 0
+}
+
 // MessageFiles lists the files of a message.
 type MessageFiles struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -4330,7 +4681,7 @@ type MessageFiles struct {
 
 func (x *MessageFiles) Reset() {
 	*x = MessageFiles{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[79]
+	mi := &file_actors_feature_files_files_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4342,7 +4693,7 @@ func (x *MessageFiles) String() string {
 func (*MessageFiles) ProtoMessage() {}
 
 func (x *MessageFiles) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[79]
+	mi := &file_actors_feature_files_files_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4355,7 +4706,7 @@ func (x *MessageFiles) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageFiles.ProtoReflect.Descriptor instead.
 func (*MessageFiles) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{79}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *MessageFiles) GetRefs() []string {
@@ -4397,7 +4748,7 @@ type OpenedOnce struct {
 
 func (x *OpenedOnce) Reset() {
 	*x = OpenedOnce{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[80]
+	mi := &file_actors_feature_files_files_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4409,7 +4760,7 @@ func (x *OpenedOnce) String() string {
 func (*OpenedOnce) ProtoMessage() {}
 
 func (x *OpenedOnce) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[80]
+	mi := &file_actors_feature_files_files_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4422,7 +4773,7 @@ func (x *OpenedOnce) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenedOnce.ProtoReflect.Descriptor instead.
 func (*OpenedOnce) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{80}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *OpenedOnce) GetAt() int64 {
@@ -4448,7 +4799,7 @@ type FileSender struct {
 
 func (x *FileSender) Reset() {
 	*x = FileSender{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[81]
+	mi := &file_actors_feature_files_files_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4460,7 +4811,7 @@ func (x *FileSender) String() string {
 func (*FileSender) ProtoMessage() {}
 
 func (x *FileSender) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[81]
+	mi := &file_actors_feature_files_files_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4473,7 +4824,7 @@ func (x *FileSender) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileSender.ProtoReflect.Descriptor instead.
 func (*FileSender) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{81}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{88}
 }
 
 // An EvidenceFile is a case's reference to the blob of a reported file.
@@ -4488,7 +4839,7 @@ type EvidenceFile struct {
 
 func (x *EvidenceFile) Reset() {
 	*x = EvidenceFile{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[82]
+	mi := &file_actors_feature_files_files_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4500,7 +4851,7 @@ func (x *EvidenceFile) String() string {
 func (*EvidenceFile) ProtoMessage() {}
 
 func (x *EvidenceFile) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[82]
+	mi := &file_actors_feature_files_files_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4513,7 +4864,7 @@ func (x *EvidenceFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EvidenceFile.ProtoReflect.Descriptor instead.
 func (*EvidenceFile) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{82}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *EvidenceFile) GetEntries() uint32 {
@@ -4552,7 +4903,7 @@ type IndexedBlob struct {
 
 func (x *IndexedBlob) Reset() {
 	*x = IndexedBlob{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[83]
+	mi := &file_actors_feature_files_files_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4564,7 +4915,7 @@ func (x *IndexedBlob) String() string {
 func (*IndexedBlob) ProtoMessage() {}
 
 func (x *IndexedBlob) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[83]
+	mi := &file_actors_feature_files_files_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4577,7 +4928,7 @@ func (x *IndexedBlob) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IndexedBlob.ProtoReflect.Descriptor instead.
 func (*IndexedBlob) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{83}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *IndexedBlob) GetObject() string {
@@ -4626,7 +4977,7 @@ type DiscardedObject struct {
 
 func (x *DiscardedObject) Reset() {
 	*x = DiscardedObject{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[84]
+	mi := &file_actors_feature_files_files_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4638,7 +4989,7 @@ func (x *DiscardedObject) String() string {
 func (*DiscardedObject) ProtoMessage() {}
 
 func (x *DiscardedObject) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[84]
+	mi := &file_actors_feature_files_files_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4651,7 +5002,7 @@ func (x *DiscardedObject) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscardedObject.ProtoReflect.Descriptor instead.
 func (*DiscardedObject) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{84}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *DiscardedObject) GetObject() string {
@@ -4663,16 +5014,18 @@ func (x *DiscardedObject) GetObject() string {
 
 // BlobIndexSize is the size of one shard of the blob index.
 type BlobIndexSize struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Bytes         uint64                 `protobuf:"varint,1,opt,name=bytes,proto3" json:"bytes,omitempty"`                          // The total size after deduplication.
-	FileBytes     uint64                 `protobuf:"varint,2,opt,name=file_bytes,json=fileBytes,proto3" json:"file_bytes,omitempty"` // The total size before deduplication. The quota uses it, so as not to reveal duplicates.
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state                protoimpl.MessageState `protogen:"open.v1"`
+	Bytes                uint64                 `protobuf:"varint,1,opt,name=bytes,proto3" json:"bytes,omitempty"`                                                             // The total size after deduplication.
+	FileBytes            uint64                 `protobuf:"varint,2,opt,name=file_bytes,json=fileBytes,proto3" json:"file_bytes,omitempty"`                                    // The total size before deduplication. The quota uses it, so as not to reveal duplicates.
+	UploadBytes          uint64                 `protobuf:"varint,3,opt,name=upload_bytes,json=uploadBytes,proto3" json:"upload_bytes,omitempty"`                              // The declared size of the unfinished uploads of the users that hash to this shard.
+	EncryptedUploadBytes uint64                 `protobuf:"varint,4,opt,name=encrypted_upload_bytes,json=encryptedUploadBytes,proto3" json:"encrypted_upload_bytes,omitempty"` // The declared size of this shard's unfinished encrypted files.
+	unknownFields        protoimpl.UnknownFields
+	sizeCache            protoimpl.SizeCache
 }
 
 func (x *BlobIndexSize) Reset() {
 	*x = BlobIndexSize{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[85]
+	mi := &file_actors_feature_files_files_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4684,7 +5037,7 @@ func (x *BlobIndexSize) String() string {
 func (*BlobIndexSize) ProtoMessage() {}
 
 func (x *BlobIndexSize) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[85]
+	mi := &file_actors_feature_files_files_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4697,7 +5050,7 @@ func (x *BlobIndexSize) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobIndexSize.ProtoReflect.Descriptor instead.
 func (*BlobIndexSize) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{85}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *BlobIndexSize) GetBytes() uint64 {
@@ -4710,6 +5063,20 @@ func (x *BlobIndexSize) GetBytes() uint64 {
 func (x *BlobIndexSize) GetFileBytes() uint64 {
 	if x != nil {
 		return x.FileBytes
+	}
+	return 0
+}
+
+func (x *BlobIndexSize) GetUploadBytes() uint64 {
+	if x != nil {
+		return x.UploadBytes
+	}
+	return 0
+}
+
+func (x *BlobIndexSize) GetEncryptedUploadBytes() uint64 {
+	if x != nil {
+		return x.EncryptedUploadBytes
 	}
 	return 0
 }
@@ -4793,10 +5160,11 @@ const file_actors_feature_files_files_proto_rawDesc = "" +
 	"\x10OpenableResponse\x12\x10\n" +
 	"\x03yes\x18\x01 \x01(\bR\x03yes\"!\n" +
 	"\rUploadRequest\x12\x10\n" +
-	"\x03ref\x18\x01 \x01(\tR\x03ref\"N\n" +
+	"\x03ref\x18\x01 \x01(\tR\x03ref\"h\n" +
 	"\x0eUploadResponse\x12$\n" +
 	"\x04file\x18\x01 \x01(\v2\x10.kith.v1.OwnFileR\x04file\x12\x16\n" +
-	"\x06object\x18\x02 \x01(\tR\x06object\"n\n" +
+	"\x06object\x18\x02 \x01(\tR\x06object\x12\x18\n" +
+	"\aaccount\x18\x03 \x01(\x04R\aaccount\"n\n" +
 	"\x13FileProgressRequest\x12\x10\n" +
 	"\x03ref\x18\x01 \x01(\tR\x03ref\x12\x1a\n" +
 	"\breceived\x18\x02 \x01(\x04R\breceived\x12\x12\n" +
@@ -4841,7 +5209,22 @@ const file_actors_feature_files_files_proto_rawDesc = "" +
 	"\x12ExpireFileResponse\"*\n" +
 	"\x12ReviewFilesRequest\x12\x14\n" +
 	"\x05after\x18\x01 \x01(\x04R\x05after\"\x15\n" +
-	"\x13ReviewFilesResponse\";\n" +
+	"\x13ReviewFilesResponse\"O\n" +
+	"\x10FileUsageRequest\x12\x18\n" +
+	"\aaccount\x18\x01 \x01(\x04R\aaccount\x12!\n" +
+	"\fcheck_tenant\x18\x02 \x01(\bR\vcheckTenant\")\n" +
+	"\x11FileUsageResponse\x12\x14\n" +
+	"\x05bytes\x18\x01 \x01(\x04R\x05bytes\".\n" +
+	"\x16ChargeFileOwnerRequest\x12\x14\n" +
+	"\x05bytes\x18\x01 \x01(\x12R\x05bytes\"/\n" +
+	"\x17ChargeFileTenantRequest\x12\x14\n" +
+	"\x05bytes\x18\x01 \x01(\x12R\x05bytes\"\x15\n" +
+	"\x13ChargeFilesResponse\"-\n" +
+	"\x11PurgeFilesRequest\x12\x18\n" +
+	"\aaccount\x18\x01 \x01(\x04R\aaccount\"@\n" +
+	"\x12PurgeFilesResponse\x12\x14\n" +
+	"\x05files\x18\x01 \x01(\rR\x05files\x12\x14\n" +
+	"\x05bytes\x18\x02 \x01(\x04R\x05bytes\";\n" +
 	"\x11LocateFileRequest\x12&\n" +
 	"\x04file\x18\x01 \x01(\v2\x12.kith.v1.FilePlaceR\x04file\"\x8a\x01\n" +
 	"\x12LocateFileResponse\x12\x16\n" +
@@ -4957,7 +5340,7 @@ const file_actors_feature_files_files_proto_rawDesc = "" +
 	"\bDOCUMENT\x10\x00\x12\t\n" +
 	"\x05IMAGE\x10\x01\x12\t\n" +
 	"\x05AUDIO\x10\x02\x12\t\n" +
-	"\x05VIDEO\x10\x03\"\xcd\x04\n" +
+	"\x05VIDEO\x10\x03\"\xed\x04\n" +
 	"\aOwnFile\x12,\n" +
 	"\x05state\x18\x01 \x01(\x0e2\x16.kith.v1.OwnFile.StateR\x05state\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x0e\n" +
@@ -4974,16 +5357,19 @@ const file_actors_feature_files_files_proto_rawDesc = "" +
 	"\aclosing\x18\f \x01(\bB\x04\xb0\xb5\x18\x01R\aclosing\x12 \n" +
 	"\bpromised\x18\r \x01(\tB\x04\xb0\xb5\x18\x01R\bpromised\x12\x1c\n" +
 	"\x06covers\x18\x0e \x01(\rB\x04\xb0\xb5\x18\x01R\x06covers\x12\x19\n" +
-	"\x03key\x18\x0f \x01(\fB\a\xb0\xb5\x18\x01\x80\x01\x01R\x03key\"8\n" +
+	"\x03key\x18\x0f \x01(\fB\a\xb0\xb5\x18\x01\x80\x01\x01R\x03key\x12\x1e\n" +
+	"\acounted\x18\x10 \x01(\bB\x04\xb0\xb5\x18\x01R\acounted\"8\n" +
 	"\x05State\x12\r\n" +
 	"\tUPLOADING\x10\x00\x12\t\n" +
 	"\x05READY\x10\x01\x12\b\n" +
 	"\x04HELD\x10\x02\x12\v\n" +
-	"\aREFUSED\x10\x03:7\x9a\xb5\x183\b\xa0\x02\x1a\x1ato keep the files you send*\x05files0\x01@\x01J\x01\x06R\x02idX\x01\"\x95\x01\n" +
+	"\aREFUSED\x10\x03:7\x9a\xb5\x183\b\xa0\x02\x1a\x1ato keep the files you send*\x05files0\x01@\x01J\x01\x06R\x02idX\x01\"\xd4\x01\n" +
 	"\tFileSpace\x12\x14\n" +
 	"\x05bytes\x18\x01 \x01(\x04R\x05bytes\x12\x18\n" +
 	"\auploads\x18\x02 \x01(\rR\auploads\x12\x1d\n" +
-	"\alast_id\x18\x03 \x01(\x04B\x04\xb0\xb5\x18\x01R\x06lastId:9\x9a\xb5\x185\b\xa1\x02\x1a\x1dto enforce your storage limit*\vfiles/space0\x01@\x01X\x01\"\xac\x01\n" +
+	"\alast_id\x18\x03 \x01(\x04B\x04\xb0\xb5\x18\x01R\x06lastId\x12!\n" +
+	"\tbot_bytes\x18\x04 \x01(\x04B\x04\xb0\xb5\x18\x01R\bbotBytes\x12\x1a\n" +
+	"\x05owner\x18\x05 \x01(\x04B\x04\xb0\xb5\x18\x01R\x05owner:9\x9a\xb5\x185\b\xa1\x02\x1a\x1dto enforce your storage limit*\vfiles/space0\x01@\x01X\x01\"\xac\x01\n" +
 	"\fMessageFiles\x12\x12\n" +
 	"\x04refs\x18\x01 \x03(\tR\x04refs\x12\x14\n" +
 	"\x05until\x18\x02 \x01(\x03R\x05until\x12\x1a\n" +
@@ -5006,11 +5392,13 @@ const file_actors_feature_files_files_proto_rawDesc = "" +
 	"\x03key\x18\x04 \x01(\fB\x03\x80\x01\x01R\x03key\x12'\n" +
 	"\x0freserved_object\x18\x05 \x01(\tR\x0ereservedObject:9\x9a\xb5\x185\b\xa5\x02\x1a\x1eto deduplicate identical files0\x03@\x01J\x01\bR\acontentX\x01\"y\n" +
 	"\x0fDiscardedObject\x12\x16\n" +
-	"\x06object\x18\x01 \x01(\tR\x06object:N\x9a\xb5\x18J\b\x94\x04\x1a7to retry deleting a file from storage until it succeeds0\x03@\x01J\x01\x06R\x03seqX\x01\"z\n" +
+	"\x06object\x18\x01 \x01(\tR\x06object:N\x9a\xb5\x18J\b\x94\x04\x1a7to retry deleting a file from storage until it succeeds0\x03@\x01J\x01\x06R\x03seqX\x01\"\xd3\x01\n" +
 	"\rBlobIndexSize\x12\x14\n" +
 	"\x05bytes\x18\x01 \x01(\x04R\x05bytes\x12\x1d\n" +
 	"\n" +
-	"file_bytes\x18\x02 \x01(\x04R\tfileBytes:4\x9a\xb5\x180\b\xa6\x02\x1a%to enforce a tenant’s storage limit0\x03@\x01X\x012\xe5\x1a\n" +
+	"file_bytes\x18\x02 \x01(\x04R\tfileBytes\x12!\n" +
+	"\fupload_bytes\x18\x03 \x01(\x04R\vuploadBytes\x124\n" +
+	"\x16encrypted_upload_bytes\x18\x04 \x01(\x04R\x14encryptedUploadBytes:4\x9a\xb5\x180\b\xa6\x02\x1a%to enforce a tenant’s storage limit0\x03@\x01X\x012\xd0\x1d\n" +
 	"\x05Files\x12H\n" +
 	"\x05Begin\x12\x19.kith.v1.BeginFileRequest\x1a\x1a.kith.v1.BeginFileResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12`\n" +
 	"\x0fBeginAttachment\x12\x1f.kith.v1.BeginAttachmentRequest\x1a .kith.v1.BeginAttachmentResponse\"\n" +
@@ -5034,7 +5422,11 @@ const file_actors_feature_files_files_proto_rawDesc = "" +
 	"\x03Use\x12\x17.kith.v1.UseFileRequest\x1a\x18.kith.v1.UseFileResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12O\n" +
 	"\x06Copied\x12\x1a.kith.v1.FileCopiedRequest\x1a\x1b.kith.v1.FileCopiedResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12O\n" +
 	"\x06Expire\x12\x1a.kith.v1.ExpireFileRequest\x1a\x1b.kith.v1.ExpireFileResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12Q\n" +
-	"\x06Review\x12\x1b.kith.v1.ReviewFilesRequest\x1a\x1c.kith.v1.ReviewFilesResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12P\n" +
+	"\x06Review\x12\x1b.kith.v1.ReviewFilesRequest\x1a\x1c.kith.v1.ReviewFilesResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12V\n" +
+	"\x05Usage\x12\x19.kith.v1.FileUsageRequest\x1a\x1a.kith.v1.FileUsageResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\aaccount(\x01@\x01\x90\x02\x01\x12Z\n" +
+	"\vChargeOwner\x12\x1f.kith.v1.ChargeFileOwnerRequest\x1a\x1c.kith.v1.ChargeFilesResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12\\\n" +
+	"\fChargeTenant\x12 .kith.v1.ChargeFileTenantRequest\x1a\x1c.kith.v1.ChargeFilesResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12W\n" +
+	"\x05Purge\x12\x1a.kith.v1.PurgeFilesRequest\x1a\x1b.kith.v1.PurgeFilesResponse\"\x15\x8a\xb5\x18\x11\b\x01\x12\aaccount(\x010\x01@\x01\x12P\n" +
 	"\x06Locate\x12\x1a.kith.v1.LocateFileRequest\x1a\x1b.kith.v1.LocateFileResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12S\n" +
 	"\x04Find\x12\x18.kith.v1.FindFileRequest\x1a\x1b.kith.v1.LocateFileResponse\"\x14\x8a\xb5\x18\r\b\x01\x12\x05owner(\x01@\x01\x90\x02\x01\x12t\n" +
 	"\x0fCheckAttachment\x12\x1f.kith.v1.CheckAttachmentRequest\x1a .kith.v1.CheckAttachmentResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12e\n" +
@@ -5072,7 +5464,7 @@ func file_actors_feature_files_files_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_feature_files_files_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_actors_feature_files_files_proto_msgTypes = make([]protoimpl.MessageInfo, 86)
+var file_actors_feature_files_files_proto_msgTypes = make([]protoimpl.MessageInfo, 93)
 var file_actors_feature_files_files_proto_goTypes = []any{
 	(FileMetadata_Kind)(0),            // 0: kith.v1.FileMetadata.Kind
 	(OwnFile_State)(0),                // 1: kith.v1.OwnFile.State
@@ -5117,73 +5509,80 @@ var file_actors_feature_files_files_proto_goTypes = []any{
 	(*ExpireFileResponse)(nil),        // 40: kith.v1.ExpireFileResponse
 	(*ReviewFilesRequest)(nil),        // 41: kith.v1.ReviewFilesRequest
 	(*ReviewFilesResponse)(nil),       // 42: kith.v1.ReviewFilesResponse
-	(*LocateFileRequest)(nil),         // 43: kith.v1.LocateFileRequest
-	(*LocateFileResponse)(nil),        // 44: kith.v1.LocateFileResponse
-	(*FindFileRequest)(nil),           // 45: kith.v1.FindFileRequest
-	(*CheckAttachmentRequest)(nil),    // 46: kith.v1.CheckAttachmentRequest
-	(*CheckAttachmentResponse)(nil),   // 47: kith.v1.CheckAttachmentResponse
-	(*FindEvidenceFileRequest)(nil),   // 48: kith.v1.FindEvidenceFileRequest
-	(*ShareOwnFileRequest)(nil),       // 49: kith.v1.ShareOwnFileRequest
-	(*ShareEvidenceFileRequest)(nil),  // 50: kith.v1.ShareEvidenceFileRequest
-	(*ShareBlobRequest)(nil),          // 51: kith.v1.ShareBlobRequest
-	(*AttachEvidenceFileRequest)(nil), // 52: kith.v1.AttachEvidenceFileRequest
-	(*ShareFileResponse)(nil),         // 53: kith.v1.ShareFileResponse
-	(*ReserveFilesRequest)(nil),       // 54: kith.v1.ReserveFilesRequest
-	(*ReserveFilesResponse)(nil),      // 55: kith.v1.ReserveFilesResponse
-	(*DetachPageRequest)(nil),         // 56: kith.v1.DetachPageRequest
-	(*DetachPageResponse)(nil),        // 57: kith.v1.DetachPageResponse
-	(*ForgetFilesPageRequest)(nil),    // 58: kith.v1.ForgetFilesPageRequest
-	(*ForgetFilesPageResponse)(nil),   // 59: kith.v1.ForgetFilesPageResponse
-	(*CloseOnceRequest)(nil),          // 60: kith.v1.CloseOnceRequest
-	(*CloseOnceResponse)(nil),         // 61: kith.v1.CloseOnceResponse
-	(*RetainBlobRequest)(nil),         // 62: kith.v1.RetainBlobRequest
-	(*RetainBlobResponse)(nil),        // 63: kith.v1.RetainBlobResponse
-	(*ReleaseBlobRequest)(nil),        // 64: kith.v1.ReleaseBlobRequest
-	(*ReleaseBlobResponse)(nil),       // 65: kith.v1.ReleaseBlobResponse
-	(*GetBlobRequest)(nil),            // 66: kith.v1.GetBlobRequest
-	(*GetBlobResponse)(nil),           // 67: kith.v1.GetBlobResponse
-	(*ObjectReplacement)(nil),         // 68: kith.v1.ObjectReplacement
-	(*ReplaceObjectRequest)(nil),      // 69: kith.v1.ReplaceObjectRequest
-	(*ReplacePartObjectRequest)(nil),  // 70: kith.v1.ReplacePartObjectRequest
-	(*ReplaceObjectResponse)(nil),     // 71: kith.v1.ReplaceObjectResponse
-	(*DiscardedRequest)(nil),          // 72: kith.v1.DiscardedRequest
-	(*DiscardedResponse)(nil),         // 73: kith.v1.DiscardedResponse
-	(*ObjectDeletedRequest)(nil),      // 74: kith.v1.ObjectDeletedRequest
-	(*ObjectDeletedResponse)(nil),     // 75: kith.v1.ObjectDeletedResponse
-	(*FileQuarantined)(nil),           // 76: kith.v1.FileQuarantined
-	(*ObjectDiscarded)(nil),           // 77: kith.v1.ObjectDiscarded
-	(*FileMetadata)(nil),              // 78: kith.v1.FileMetadata
-	(*OwnFile)(nil),                   // 79: kith.v1.OwnFile
-	(*FileSpace)(nil),                 // 80: kith.v1.FileSpace
-	(*MessageFiles)(nil),              // 81: kith.v1.MessageFiles
-	(*OpenedOnce)(nil),                // 82: kith.v1.OpenedOnce
-	(*FileSender)(nil),                // 83: kith.v1.FileSender
-	(*EvidenceFile)(nil),              // 84: kith.v1.EvidenceFile
-	(*IndexedBlob)(nil),               // 85: kith.v1.IndexedBlob
-	(*DiscardedObject)(nil),           // 86: kith.v1.DiscardedObject
-	(*BlobIndexSize)(nil),             // 87: kith.v1.BlobIndexSize
-	(*Event)(nil),                     // 88: kith.v1.Event
+	(*FileUsageRequest)(nil),          // 43: kith.v1.FileUsageRequest
+	(*FileUsageResponse)(nil),         // 44: kith.v1.FileUsageResponse
+	(*ChargeFileOwnerRequest)(nil),    // 45: kith.v1.ChargeFileOwnerRequest
+	(*ChargeFileTenantRequest)(nil),   // 46: kith.v1.ChargeFileTenantRequest
+	(*ChargeFilesResponse)(nil),       // 47: kith.v1.ChargeFilesResponse
+	(*PurgeFilesRequest)(nil),         // 48: kith.v1.PurgeFilesRequest
+	(*PurgeFilesResponse)(nil),        // 49: kith.v1.PurgeFilesResponse
+	(*LocateFileRequest)(nil),         // 50: kith.v1.LocateFileRequest
+	(*LocateFileResponse)(nil),        // 51: kith.v1.LocateFileResponse
+	(*FindFileRequest)(nil),           // 52: kith.v1.FindFileRequest
+	(*CheckAttachmentRequest)(nil),    // 53: kith.v1.CheckAttachmentRequest
+	(*CheckAttachmentResponse)(nil),   // 54: kith.v1.CheckAttachmentResponse
+	(*FindEvidenceFileRequest)(nil),   // 55: kith.v1.FindEvidenceFileRequest
+	(*ShareOwnFileRequest)(nil),       // 56: kith.v1.ShareOwnFileRequest
+	(*ShareEvidenceFileRequest)(nil),  // 57: kith.v1.ShareEvidenceFileRequest
+	(*ShareBlobRequest)(nil),          // 58: kith.v1.ShareBlobRequest
+	(*AttachEvidenceFileRequest)(nil), // 59: kith.v1.AttachEvidenceFileRequest
+	(*ShareFileResponse)(nil),         // 60: kith.v1.ShareFileResponse
+	(*ReserveFilesRequest)(nil),       // 61: kith.v1.ReserveFilesRequest
+	(*ReserveFilesResponse)(nil),      // 62: kith.v1.ReserveFilesResponse
+	(*DetachPageRequest)(nil),         // 63: kith.v1.DetachPageRequest
+	(*DetachPageResponse)(nil),        // 64: kith.v1.DetachPageResponse
+	(*ForgetFilesPageRequest)(nil),    // 65: kith.v1.ForgetFilesPageRequest
+	(*ForgetFilesPageResponse)(nil),   // 66: kith.v1.ForgetFilesPageResponse
+	(*CloseOnceRequest)(nil),          // 67: kith.v1.CloseOnceRequest
+	(*CloseOnceResponse)(nil),         // 68: kith.v1.CloseOnceResponse
+	(*RetainBlobRequest)(nil),         // 69: kith.v1.RetainBlobRequest
+	(*RetainBlobResponse)(nil),        // 70: kith.v1.RetainBlobResponse
+	(*ReleaseBlobRequest)(nil),        // 71: kith.v1.ReleaseBlobRequest
+	(*ReleaseBlobResponse)(nil),       // 72: kith.v1.ReleaseBlobResponse
+	(*GetBlobRequest)(nil),            // 73: kith.v1.GetBlobRequest
+	(*GetBlobResponse)(nil),           // 74: kith.v1.GetBlobResponse
+	(*ObjectReplacement)(nil),         // 75: kith.v1.ObjectReplacement
+	(*ReplaceObjectRequest)(nil),      // 76: kith.v1.ReplaceObjectRequest
+	(*ReplacePartObjectRequest)(nil),  // 77: kith.v1.ReplacePartObjectRequest
+	(*ReplaceObjectResponse)(nil),     // 78: kith.v1.ReplaceObjectResponse
+	(*DiscardedRequest)(nil),          // 79: kith.v1.DiscardedRequest
+	(*DiscardedResponse)(nil),         // 80: kith.v1.DiscardedResponse
+	(*ObjectDeletedRequest)(nil),      // 81: kith.v1.ObjectDeletedRequest
+	(*ObjectDeletedResponse)(nil),     // 82: kith.v1.ObjectDeletedResponse
+	(*FileQuarantined)(nil),           // 83: kith.v1.FileQuarantined
+	(*ObjectDiscarded)(nil),           // 84: kith.v1.ObjectDiscarded
+	(*FileMetadata)(nil),              // 85: kith.v1.FileMetadata
+	(*OwnFile)(nil),                   // 86: kith.v1.OwnFile
+	(*FileSpace)(nil),                 // 87: kith.v1.FileSpace
+	(*MessageFiles)(nil),              // 88: kith.v1.MessageFiles
+	(*OpenedOnce)(nil),                // 89: kith.v1.OpenedOnce
+	(*FileSender)(nil),                // 90: kith.v1.FileSender
+	(*EvidenceFile)(nil),              // 91: kith.v1.EvidenceFile
+	(*IndexedBlob)(nil),               // 92: kith.v1.IndexedBlob
+	(*DiscardedObject)(nil),           // 93: kith.v1.DiscardedObject
+	(*BlobIndexSize)(nil),             // 94: kith.v1.BlobIndexSize
+	(*Event)(nil),                     // 95: kith.v1.Event
 }
 var file_actors_feature_files_files_proto_depIdxs = []int32{
 	8,  // 0: kith.v1.ListFilesResponse.files:type_name -> kith.v1.FileItem
 	1,  // 1: kith.v1.FileItem.state:type_name -> kith.v1.OwnFile.State
 	0,  // 2: kith.v1.FileItem.kind:type_name -> kith.v1.FileMetadata.Kind
 	11, // 3: kith.v1.LinkFileRequest.file:type_name -> kith.v1.FilePlace
-	88, // 4: kith.v1.SharedFilesResponse.events:type_name -> kith.v1.Event
-	79, // 5: kith.v1.UploadResponse.file:type_name -> kith.v1.OwnFile
-	78, // 6: kith.v1.FinishFileRequest.metadata:type_name -> kith.v1.FileMetadata
+	95, // 4: kith.v1.SharedFilesResponse.events:type_name -> kith.v1.Event
+	86, // 5: kith.v1.UploadResponse.file:type_name -> kith.v1.OwnFile
+	85, // 6: kith.v1.FinishFileRequest.metadata:type_name -> kith.v1.FileMetadata
 	8,  // 7: kith.v1.UnscannedResponse.file:type_name -> kith.v1.FileItem
-	79, // 8: kith.v1.DescribeFilesResponse.files:type_name -> kith.v1.OwnFile
+	86, // 8: kith.v1.DescribeFilesResponse.files:type_name -> kith.v1.OwnFile
 	11, // 9: kith.v1.LocateFileRequest.file:type_name -> kith.v1.FilePlace
-	78, // 10: kith.v1.LocateFileResponse.metadata:type_name -> kith.v1.FileMetadata
-	78, // 11: kith.v1.ShareBlobRequest.metadata:type_name -> kith.v1.FileMetadata
-	78, // 12: kith.v1.AttachEvidenceFileRequest.metadata:type_name -> kith.v1.FileMetadata
-	68, // 13: kith.v1.ReplaceObjectRequest.replacement:type_name -> kith.v1.ObjectReplacement
-	68, // 14: kith.v1.ReplacePartObjectRequest.replacement:type_name -> kith.v1.ObjectReplacement
+	85, // 10: kith.v1.LocateFileResponse.metadata:type_name -> kith.v1.FileMetadata
+	85, // 11: kith.v1.ShareBlobRequest.metadata:type_name -> kith.v1.FileMetadata
+	85, // 12: kith.v1.AttachEvidenceFileRequest.metadata:type_name -> kith.v1.FileMetadata
+	75, // 13: kith.v1.ReplaceObjectRequest.replacement:type_name -> kith.v1.ObjectReplacement
+	75, // 14: kith.v1.ReplacePartObjectRequest.replacement:type_name -> kith.v1.ObjectReplacement
 	0,  // 15: kith.v1.FileMetadata.kind:type_name -> kith.v1.FileMetadata.Kind
 	1,  // 16: kith.v1.OwnFile.state:type_name -> kith.v1.OwnFile.State
-	78, // 17: kith.v1.OwnFile.metadata:type_name -> kith.v1.FileMetadata
-	78, // 18: kith.v1.EvidenceFile.metadata:type_name -> kith.v1.FileMetadata
+	85, // 17: kith.v1.OwnFile.metadata:type_name -> kith.v1.FileMetadata
+	85, // 18: kith.v1.EvidenceFile.metadata:type_name -> kith.v1.FileMetadata
 	2,  // 19: kith.v1.Files.Begin:input_type -> kith.v1.BeginFileRequest
 	3,  // 20: kith.v1.Files.BeginAttachment:input_type -> kith.v1.BeginAttachmentRequest
 	6,  // 21: kith.v1.Files.List:input_type -> kith.v1.ListFilesRequest
@@ -5204,66 +5603,74 @@ var file_actors_feature_files_files_proto_depIdxs = []int32{
 	37, // 36: kith.v1.Files.Copied:input_type -> kith.v1.FileCopiedRequest
 	39, // 37: kith.v1.Files.Expire:input_type -> kith.v1.ExpireFileRequest
 	41, // 38: kith.v1.Files.Review:input_type -> kith.v1.ReviewFilesRequest
-	43, // 39: kith.v1.Files.Locate:input_type -> kith.v1.LocateFileRequest
-	45, // 40: kith.v1.Files.Find:input_type -> kith.v1.FindFileRequest
-	46, // 41: kith.v1.Files.CheckAttachment:input_type -> kith.v1.CheckAttachmentRequest
-	48, // 42: kith.v1.Files.FindEvidence:input_type -> kith.v1.FindEvidenceFileRequest
-	49, // 43: kith.v1.Files.ShareOwn:input_type -> kith.v1.ShareOwnFileRequest
-	50, // 44: kith.v1.Files.ShareEvidence:input_type -> kith.v1.ShareEvidenceFileRequest
-	51, // 45: kith.v1.Files.ShareBlob:input_type -> kith.v1.ShareBlobRequest
-	52, // 46: kith.v1.Files.AttachEvidence:input_type -> kith.v1.AttachEvidenceFileRequest
-	54, // 47: kith.v1.Files.Reserve:input_type -> kith.v1.ReserveFilesRequest
-	56, // 48: kith.v1.Files.DetachPage:input_type -> kith.v1.DetachPageRequest
-	58, // 49: kith.v1.Files.ForgetPage:input_type -> kith.v1.ForgetFilesPageRequest
-	60, // 50: kith.v1.Files.CloseOnce:input_type -> kith.v1.CloseOnceRequest
-	62, // 51: kith.v1.Files.RetainBlob:input_type -> kith.v1.RetainBlobRequest
-	64, // 52: kith.v1.Files.ReleaseBlob:input_type -> kith.v1.ReleaseBlobRequest
-	66, // 53: kith.v1.Files.GetBlob:input_type -> kith.v1.GetBlobRequest
-	69, // 54: kith.v1.Files.ReplaceObject:input_type -> kith.v1.ReplaceObjectRequest
-	70, // 55: kith.v1.Files.ReplacePartObject:input_type -> kith.v1.ReplacePartObjectRequest
-	72, // 56: kith.v1.Files.Discarded:input_type -> kith.v1.DiscardedRequest
-	74, // 57: kith.v1.Files.Deleted:input_type -> kith.v1.ObjectDeletedRequest
-	4,  // 58: kith.v1.Files.Begin:output_type -> kith.v1.BeginFileResponse
-	5,  // 59: kith.v1.Files.BeginAttachment:output_type -> kith.v1.BeginAttachmentResponse
-	7,  // 60: kith.v1.Files.List:output_type -> kith.v1.ListFilesResponse
-	10, // 61: kith.v1.Files.Delete:output_type -> kith.v1.DeleteFileResponse
-	13, // 62: kith.v1.Files.Link:output_type -> kith.v1.LinkFileResponse
-	15, // 63: kith.v1.Files.Shared:output_type -> kith.v1.SharedFilesResponse
-	17, // 64: kith.v1.Files.Open:output_type -> kith.v1.OpenOnceResponse
-	19, // 65: kith.v1.Files.Openable:output_type -> kith.v1.OpenableResponse
-	21, // 66: kith.v1.Files.Upload:output_type -> kith.v1.UploadResponse
-	23, // 67: kith.v1.Files.Progress:output_type -> kith.v1.FileProgressResponse
-	25, // 68: kith.v1.Files.Finish:output_type -> kith.v1.FinishFileResponse
-	27, // 69: kith.v1.Files.Unscanned:output_type -> kith.v1.UnscannedResponse
-	29, // 70: kith.v1.Files.RecordScan:output_type -> kith.v1.RecordScanResponse
-	31, // 71: kith.v1.Files.Rescan:output_type -> kith.v1.RescanFileResponse
-	34, // 72: kith.v1.Files.Describe:output_type -> kith.v1.DescribeFilesResponse
-	34, // 73: kith.v1.Files.DescribeForApp:output_type -> kith.v1.DescribeFilesResponse
-	36, // 74: kith.v1.Files.Use:output_type -> kith.v1.UseFileResponse
-	38, // 75: kith.v1.Files.Copied:output_type -> kith.v1.FileCopiedResponse
-	40, // 76: kith.v1.Files.Expire:output_type -> kith.v1.ExpireFileResponse
-	42, // 77: kith.v1.Files.Review:output_type -> kith.v1.ReviewFilesResponse
-	44, // 78: kith.v1.Files.Locate:output_type -> kith.v1.LocateFileResponse
-	44, // 79: kith.v1.Files.Find:output_type -> kith.v1.LocateFileResponse
-	47, // 80: kith.v1.Files.CheckAttachment:output_type -> kith.v1.CheckAttachmentResponse
-	44, // 81: kith.v1.Files.FindEvidence:output_type -> kith.v1.LocateFileResponse
-	53, // 82: kith.v1.Files.ShareOwn:output_type -> kith.v1.ShareFileResponse
-	53, // 83: kith.v1.Files.ShareEvidence:output_type -> kith.v1.ShareFileResponse
-	53, // 84: kith.v1.Files.ShareBlob:output_type -> kith.v1.ShareFileResponse
-	53, // 85: kith.v1.Files.AttachEvidence:output_type -> kith.v1.ShareFileResponse
-	55, // 86: kith.v1.Files.Reserve:output_type -> kith.v1.ReserveFilesResponse
-	57, // 87: kith.v1.Files.DetachPage:output_type -> kith.v1.DetachPageResponse
-	59, // 88: kith.v1.Files.ForgetPage:output_type -> kith.v1.ForgetFilesPageResponse
-	61, // 89: kith.v1.Files.CloseOnce:output_type -> kith.v1.CloseOnceResponse
-	63, // 90: kith.v1.Files.RetainBlob:output_type -> kith.v1.RetainBlobResponse
-	65, // 91: kith.v1.Files.ReleaseBlob:output_type -> kith.v1.ReleaseBlobResponse
-	67, // 92: kith.v1.Files.GetBlob:output_type -> kith.v1.GetBlobResponse
-	71, // 93: kith.v1.Files.ReplaceObject:output_type -> kith.v1.ReplaceObjectResponse
-	71, // 94: kith.v1.Files.ReplacePartObject:output_type -> kith.v1.ReplaceObjectResponse
-	73, // 95: kith.v1.Files.Discarded:output_type -> kith.v1.DiscardedResponse
-	75, // 96: kith.v1.Files.Deleted:output_type -> kith.v1.ObjectDeletedResponse
-	58, // [58:97] is the sub-list for method output_type
-	19, // [19:58] is the sub-list for method input_type
+	43, // 39: kith.v1.Files.Usage:input_type -> kith.v1.FileUsageRequest
+	45, // 40: kith.v1.Files.ChargeOwner:input_type -> kith.v1.ChargeFileOwnerRequest
+	46, // 41: kith.v1.Files.ChargeTenant:input_type -> kith.v1.ChargeFileTenantRequest
+	48, // 42: kith.v1.Files.Purge:input_type -> kith.v1.PurgeFilesRequest
+	50, // 43: kith.v1.Files.Locate:input_type -> kith.v1.LocateFileRequest
+	52, // 44: kith.v1.Files.Find:input_type -> kith.v1.FindFileRequest
+	53, // 45: kith.v1.Files.CheckAttachment:input_type -> kith.v1.CheckAttachmentRequest
+	55, // 46: kith.v1.Files.FindEvidence:input_type -> kith.v1.FindEvidenceFileRequest
+	56, // 47: kith.v1.Files.ShareOwn:input_type -> kith.v1.ShareOwnFileRequest
+	57, // 48: kith.v1.Files.ShareEvidence:input_type -> kith.v1.ShareEvidenceFileRequest
+	58, // 49: kith.v1.Files.ShareBlob:input_type -> kith.v1.ShareBlobRequest
+	59, // 50: kith.v1.Files.AttachEvidence:input_type -> kith.v1.AttachEvidenceFileRequest
+	61, // 51: kith.v1.Files.Reserve:input_type -> kith.v1.ReserveFilesRequest
+	63, // 52: kith.v1.Files.DetachPage:input_type -> kith.v1.DetachPageRequest
+	65, // 53: kith.v1.Files.ForgetPage:input_type -> kith.v1.ForgetFilesPageRequest
+	67, // 54: kith.v1.Files.CloseOnce:input_type -> kith.v1.CloseOnceRequest
+	69, // 55: kith.v1.Files.RetainBlob:input_type -> kith.v1.RetainBlobRequest
+	71, // 56: kith.v1.Files.ReleaseBlob:input_type -> kith.v1.ReleaseBlobRequest
+	73, // 57: kith.v1.Files.GetBlob:input_type -> kith.v1.GetBlobRequest
+	76, // 58: kith.v1.Files.ReplaceObject:input_type -> kith.v1.ReplaceObjectRequest
+	77, // 59: kith.v1.Files.ReplacePartObject:input_type -> kith.v1.ReplacePartObjectRequest
+	79, // 60: kith.v1.Files.Discarded:input_type -> kith.v1.DiscardedRequest
+	81, // 61: kith.v1.Files.Deleted:input_type -> kith.v1.ObjectDeletedRequest
+	4,  // 62: kith.v1.Files.Begin:output_type -> kith.v1.BeginFileResponse
+	5,  // 63: kith.v1.Files.BeginAttachment:output_type -> kith.v1.BeginAttachmentResponse
+	7,  // 64: kith.v1.Files.List:output_type -> kith.v1.ListFilesResponse
+	10, // 65: kith.v1.Files.Delete:output_type -> kith.v1.DeleteFileResponse
+	13, // 66: kith.v1.Files.Link:output_type -> kith.v1.LinkFileResponse
+	15, // 67: kith.v1.Files.Shared:output_type -> kith.v1.SharedFilesResponse
+	17, // 68: kith.v1.Files.Open:output_type -> kith.v1.OpenOnceResponse
+	19, // 69: kith.v1.Files.Openable:output_type -> kith.v1.OpenableResponse
+	21, // 70: kith.v1.Files.Upload:output_type -> kith.v1.UploadResponse
+	23, // 71: kith.v1.Files.Progress:output_type -> kith.v1.FileProgressResponse
+	25, // 72: kith.v1.Files.Finish:output_type -> kith.v1.FinishFileResponse
+	27, // 73: kith.v1.Files.Unscanned:output_type -> kith.v1.UnscannedResponse
+	29, // 74: kith.v1.Files.RecordScan:output_type -> kith.v1.RecordScanResponse
+	31, // 75: kith.v1.Files.Rescan:output_type -> kith.v1.RescanFileResponse
+	34, // 76: kith.v1.Files.Describe:output_type -> kith.v1.DescribeFilesResponse
+	34, // 77: kith.v1.Files.DescribeForApp:output_type -> kith.v1.DescribeFilesResponse
+	36, // 78: kith.v1.Files.Use:output_type -> kith.v1.UseFileResponse
+	38, // 79: kith.v1.Files.Copied:output_type -> kith.v1.FileCopiedResponse
+	40, // 80: kith.v1.Files.Expire:output_type -> kith.v1.ExpireFileResponse
+	42, // 81: kith.v1.Files.Review:output_type -> kith.v1.ReviewFilesResponse
+	44, // 82: kith.v1.Files.Usage:output_type -> kith.v1.FileUsageResponse
+	47, // 83: kith.v1.Files.ChargeOwner:output_type -> kith.v1.ChargeFilesResponse
+	47, // 84: kith.v1.Files.ChargeTenant:output_type -> kith.v1.ChargeFilesResponse
+	49, // 85: kith.v1.Files.Purge:output_type -> kith.v1.PurgeFilesResponse
+	51, // 86: kith.v1.Files.Locate:output_type -> kith.v1.LocateFileResponse
+	51, // 87: kith.v1.Files.Find:output_type -> kith.v1.LocateFileResponse
+	54, // 88: kith.v1.Files.CheckAttachment:output_type -> kith.v1.CheckAttachmentResponse
+	51, // 89: kith.v1.Files.FindEvidence:output_type -> kith.v1.LocateFileResponse
+	60, // 90: kith.v1.Files.ShareOwn:output_type -> kith.v1.ShareFileResponse
+	60, // 91: kith.v1.Files.ShareEvidence:output_type -> kith.v1.ShareFileResponse
+	60, // 92: kith.v1.Files.ShareBlob:output_type -> kith.v1.ShareFileResponse
+	60, // 93: kith.v1.Files.AttachEvidence:output_type -> kith.v1.ShareFileResponse
+	62, // 94: kith.v1.Files.Reserve:output_type -> kith.v1.ReserveFilesResponse
+	64, // 95: kith.v1.Files.DetachPage:output_type -> kith.v1.DetachPageResponse
+	66, // 96: kith.v1.Files.ForgetPage:output_type -> kith.v1.ForgetFilesPageResponse
+	68, // 97: kith.v1.Files.CloseOnce:output_type -> kith.v1.CloseOnceResponse
+	70, // 98: kith.v1.Files.RetainBlob:output_type -> kith.v1.RetainBlobResponse
+	72, // 99: kith.v1.Files.ReleaseBlob:output_type -> kith.v1.ReleaseBlobResponse
+	74, // 100: kith.v1.Files.GetBlob:output_type -> kith.v1.GetBlobResponse
+	78, // 101: kith.v1.Files.ReplaceObject:output_type -> kith.v1.ReplaceObjectResponse
+	78, // 102: kith.v1.Files.ReplacePartObject:output_type -> kith.v1.ReplaceObjectResponse
+	80, // 103: kith.v1.Files.Discarded:output_type -> kith.v1.DiscardedResponse
+	82, // 104: kith.v1.Files.Deleted:output_type -> kith.v1.ObjectDeletedResponse
+	62, // [62:105] is the sub-list for method output_type
+	19, // [19:62] is the sub-list for method input_type
 	19, // [19:19] is the sub-list for extension type_name
 	19, // [19:19] is the sub-list for extension extendee
 	0,  // [0:19] is the sub-list for field type_name
@@ -5282,7 +5689,7 @@ func file_actors_feature_files_files_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_files_files_proto_rawDesc), len(file_actors_feature_files_files_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   86,
+			NumMessages:   93,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

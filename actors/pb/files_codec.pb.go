@@ -359,6 +359,70 @@ func (m *ReviewFilesResponse) CloneVT() *ReviewFilesResponse {
 	return ProtoClone(m).(*ReviewFilesResponse)
 }
 
+func (m *FileUsageRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *FileUsageRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *FileUsageRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *FileUsageRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *FileUsageRequest) CloneVT() *FileUsageRequest { return ProtoClone(m).(*FileUsageRequest) }
+
+func (m *FileUsageResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *FileUsageResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *FileUsageResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *FileUsageResponse) UnmarshalVT(b []byte) error  { return ProtoMerge(m, b) }
+func (m *FileUsageResponse) CloneVT() *FileUsageResponse { return ProtoClone(m).(*FileUsageResponse) }
+
+func (m *ChargeFileOwnerRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *ChargeFileOwnerRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ChargeFileOwnerRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *ChargeFileOwnerRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ChargeFileOwnerRequest) CloneVT() *ChargeFileOwnerRequest {
+	return ProtoClone(m).(*ChargeFileOwnerRequest)
+}
+
+func (m *ChargeFileTenantRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *ChargeFileTenantRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ChargeFileTenantRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *ChargeFileTenantRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ChargeFileTenantRequest) CloneVT() *ChargeFileTenantRequest {
+	return ProtoClone(m).(*ChargeFileTenantRequest)
+}
+
+func (m *ChargeFilesResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *ChargeFilesResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ChargeFilesResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *ChargeFilesResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ChargeFilesResponse) CloneVT() *ChargeFilesResponse {
+	return ProtoClone(m).(*ChargeFilesResponse)
+}
+
+func (m *PurgeFilesRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *PurgeFilesRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *PurgeFilesRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *PurgeFilesRequest) UnmarshalVT(b []byte) error  { return ProtoMerge(m, b) }
+func (m *PurgeFilesRequest) CloneVT() *PurgeFilesRequest { return ProtoClone(m).(*PurgeFilesRequest) }
+
+func (m *PurgeFilesResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *PurgeFilesResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *PurgeFilesResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *PurgeFilesResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *PurgeFilesResponse) CloneVT() *PurgeFilesResponse {
+	return ProtoClone(m).(*PurgeFilesResponse)
+}
+
 func (m *LocateFileRequest) SizeVT() int                { return ProtoSize(m) }
 func (m *LocateFileRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
 func (m *LocateFileRequest) MarshalToSizedBufferVT(b []byte) (int, error) {

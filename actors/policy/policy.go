@@ -61,6 +61,9 @@ type Policy struct {
 	Areas any
 	// Premium describes the premium subscription, if the tenant offers one.
 	Premium PremiumPlan
+	// LinkSecret is mixed into the tokens of invite links and calendar feeds, so that the operator can revoke
+	// them all. It is usually empty.
+	LinkSecret string
 	// ClockSpeed is the factor by which a development server's clock is accelerated. Zero means real time.
 	ClockSpeed uint16
 

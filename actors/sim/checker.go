@@ -106,7 +106,7 @@ func (c *checker) observe(b *host.Activation, j *host.Job, env entity.Env, out *
 		c.queued.effects = append(c.queued.effects, c.oracle.observeRights(ref, j, env.Now, out))
 	}
 	switch {
-	case jobName(j) == "TenantDirectory.Reserve": // A Step sent it, not a client.
+	case jobName(j) == "TenantDirectory.Reserve", jobName(j) == "EncryptedFiles.Create": // A Step sent it, not a client.
 	case c.w.cluster != nil:
 		c.w.cluster.observe(j.Call(), out)
 	case j.Call() != nil:

@@ -128,7 +128,7 @@ func (d *driver) planUpload() {
 func (d *driver) planEncryptedFile(who entity.Caller) {
 	id, server := fmt.Sprintf("%016x%016x", d.w.rng.Uint64(), d.w.rng.Uint64()), entity.Caller{Tenant: who.Tenant}
 	shard := pb.BlobIndexShard(id)
-	d.planOwn(who, &pb.CreateEncryptedFileRequest{Shard: shard, Id: id, Bytes: 9, DeleteToken: "token"})
+	d.planOwn(who, &pb.AdmitEncryptedFileRequest{Id: id, Bytes: 9, DeleteToken: "token"})
 	d.planOwn(server, &pb.EncryptedFileProgressRequest{Shard: shard, Id: id, Received: 4})
 	if !d.oneIn(4) {
 		d.planOwn(server, &pb.FinishEncryptedFileRequest{Shard: shard, Id: id, Hash: []byte(id)})
@@ -136,6 +136,7 @@ func (d *driver) planEncryptedFile(who entity.Caller) {
 	if d.oneIn(2) {
 		d.planOwn(server, &pb.RemoveEncryptedFileRequest{Shard: shard, Id: id, DeleteToken: d.pick("token", "wrong")})
 	}
+	d.planOwn(server, &pb.FileUsageRequest{Account: who.Number, CheckTenant: true})
 }
 
 // planUploadSteps plans the next step for each upload: finishing it, sending it, or opening it if it is

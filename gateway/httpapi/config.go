@@ -45,6 +45,8 @@ type Config struct {
 	// Proxies lists the proxies that are trusted to report a client's IP address. Like Origins, it is
 	// shared with WebSockets.
 	Proxies ratelimit.Proxies `toml:"-"`
+	// HTTPS means that clients reach the server over HTTPS, so that responses include Strict-Transport-Security.
+	HTTPS bool `toml:"-"`
 }
 
 // DefaultConfig returns the default configuration.

@@ -125,10 +125,17 @@ func (s *Server) WithRecovery(next HandlerFunc) HandlerFunc {
 	}
 }
 
+// strictTransportSecurity makes browsers use HTTPS for a year (RFC 6797). It omits includeSubDomains, because other
+// servers may use the subdomains.
+const strictTransportSecurity = "max-age=31536000"
+
 // withHeaders sets the headers common to all responses.
 func (s *Server) withHeaders(next HandlerFunc) HandlerFunc {
 	return func(x *Exchange) *Problem {
 		setSecurityHeaders(x.Ctx)
+		if s.cfg.HTTPS {
+			x.Ctx.Response.Header.Set(fasthttp.HeaderStrictTransportSecurity, strictTransportSecurity)
+		}
 		return next(x)
 	}
 }

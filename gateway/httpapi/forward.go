@@ -63,7 +63,7 @@ func NewForwarder(cfg Config, dial func(ctx context.Context, client netip.Addr) 
 		},
 	}
 	f.proxy = &httputil.ReverseProxy{
-		Rewrite: f.rewrite, Transport: f.transport, ErrorHandler: writeForwardError, ErrorLog: discard,
+		Rewrite: f.rewrite, Transport: f.transport, ErrorHandler: f.writeError, ErrorLog: discard,
 		ModifyResponse: func(r *http.Response) error { forwardingOf(r.Request).allowEviction(); return nil },
 	}
 	f.server = &http.Server{
@@ -148,14 +148,17 @@ func (f *Forwarder) rewrite(r *httputil.ProxyRequest) {
 	r.Out.Header.Set("X-Forwarded-For", client.String()) // Some routes are only for requests that no proxy has forwarded.
 }
 
-// writeForwardError responds to a request that got no response from a node.
-func writeForwardError(w http.ResponseWriter, _ *http.Request, err error) {
+// writeError responds to a request that got no response from a node.
+func (f *Forwarder) writeError(w http.ResponseWriter, _ *http.Request, err error) {
 	refused, ok := errors.AsType[*entity.Error](err) // Only dialing and the request body fail with such an error.
 	if !ok {
 		refused = errNodeLost
 	}
 	p := ProblemOf(refused)
 	w.Header().Set("Content-Type", "application/problem+json")
+	if f.cfg.HTTPS {
+		w.Header().Set("Strict-Transport-Security", strictTransportSecurity)
+	}
 	if p.RetryAfter > 0 {
 		w.Header().Set("Retry-After", strconv.Itoa(int(p.RetryAfter.Seconds())))
 	}

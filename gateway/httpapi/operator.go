@@ -170,7 +170,7 @@ func (i *InternalServer) refuseOtherDataDir(ctx *fasthttp.RequestCtx) *Problem {
 	if os.SameFile(namedDir, ownDir) {
 		return nil
 	}
-	return NewProblem(fasthttp.StatusMisdirectedRequest, errDataDirMismatch.With(ctx.Host(), own, named))
+	return NewProblem(fasthttp.StatusMisdirectedRequest, errDataDirMismatch.With(string(ctx.Host()), own, named))
 }
 
 // operatorOnly rejects TCP requests for endpoints that require the operator socket. The health and version

@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"kith/internal/config"
@@ -50,6 +51,8 @@ func TestAdminFlags_RefusesServerWithOtherDataDir(t *testing.T) {
 	} {
 		if !errors.Is(err, errWrongServer) || ExitCode(err) != exitRefused {
 			t.Errorf("%s: %v, want a refusal", name, err)
+		} else if !strings.Contains(err.Error(), "the server at 127.0.0.1:") {
+			t.Errorf("%s: %v, want the server's address", name, err)
 		}
 	}
 	link := filepath.Join(t.TempDir(), "данные 100%")

@@ -15,7 +15,9 @@ import (
 
 // FilesCmd groups the file storage commands.
 type FilesCmd struct {
-	Check FilesCheckCmd `cmd:"" help:"Check file storage for missing, damaged and orphaned objects."`
+	Top    FilesTopCmd    `cmd:"" help:"Show the tenants and accounts that store the most."`
+	Remove FilesRemoveCmd `cmd:"" help:"Remove the files of an account or a tenant, or encrypted files."`
+	Check  FilesCheckCmd  `cmd:"" help:"Check file storage for missing, damaged and orphaned objects."`
 }
 
 // FilesCheckCmd finds missing, damaged and orphaned objects in file storage.

@@ -103,6 +103,11 @@ func (c Config) ConfiguredURL(tenant string) string {
 	return cmp.Or(c.Tenants[tenant].SignIn.URL, c.publicOrigin())
 }
 
+// IsHTTPS reports whether public_url is HTTPS. Without that setting, it reports whether the server obtains its own certificate.
+func (c Config) IsHTTPS() bool {
+	return strings.HasPrefix(c.publicOrigin(), "https://") || c.PublicURL == "" && len(c.TLS.Domains) > 0
+}
+
 // publicOrigin returns public_url in lower case and without a trailing slash.
 func (c Config) publicOrigin() string { return strings.ToLower(strings.TrimSuffix(c.PublicURL, "/")) }
 

@@ -39,6 +39,12 @@ type Config struct {
 	// for links and passkeys. Set it if the server is behind a proxy. Default: the TLS certificate's host
 	// name, or else the HTTP address.
 	PublicURL string `toml:"public_url"`
+	// SecurityContact is where to report a vulnerability in this server: a URL that starts with "mailto:", "https://"
+	// or "tel:". It is published at /.well-known/security.txt (RFC 9116). Default: none.
+	SecurityContact string `toml:"security_contact"`
+	// LinkSecret revokes all invite links and calendar addresses when you set or change it. Use at least 32 random
+	// characters, and the same value on all nodes. See /docs/encryption-at-rest. Default: none.
+	LinkSecret string `toml:"link_secret"`
 	// Region is where this server stores data, as shown to users, such as "China" or "EU". If it is set, all
 	// cluster nodes, buckets and data processors must declare theirs (see /docs/regions). Default: none.
 	Region string `toml:"region"`

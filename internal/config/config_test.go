@@ -204,7 +204,7 @@ func TestLoad_ErrorsListAllowedValues(t *testing.T) {
 		{`lisen = 1`, "lisen is not a setting; did you mean listen?"},
 		{`[listen]` + "\n" + `wss = "x"`, "listen.wss is not a setting; did you mean listen.ws?"},
 		{`level = "debug"`, "level is not a setting; did you mean log.level?"},
-		{`surprise = 1`, "surprise is not a setting; valid settings are data_dir, public_url, region, processors, listen, tls, operator, storage"},
+		{`surprise = 1`, "surprise is not a setting; valid settings are data_dir, public_url, security_contact, link_secret, region, processors, listen, tls, operator, storage"},
 		{`[tenants.demo.policy]` + "\n" + `max_channel = 1`, "tenants.demo.policy.max_channel is not a setting; did you mean tenants.demo.policy.max_channels?"},
 		{`[tenants.demo.policy]` + "\n" + `name = "x"`, "tenants.demo.policy.name is not a setting"},
 		{`[tenants.demo.policy]` + "\n" + `"-" = "x"`, "tenants.demo.policy.- is not a setting"},

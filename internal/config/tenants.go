@@ -92,6 +92,7 @@ func (l *PolicyLoader) Load(c Config, name string) (_ *Tenant, err error) {
 	t.Policy.Terms, t.Policy.RunBy, t.Policy.ClockSpeed = legal.WithPolicy(l.terms[terms], &t.Policy, l.AtRest), t.RunBy, c.ClockSpeed
 	t.Policy.Push, t.Policy.Assistants, t.Policy.Recipients = t.Push.Offer(), c.assistantsOf(name), c.recipientsOf(name)
 	t.Policy.FakePayments = c.Payments.FakeURL != ""
+	t.Policy.LinkSecret = c.LinkSecret
 	t.Policy.Calendar = t.Calendar.load()
 	t.Policy.Region, t.Policy.Transfers = c.Region, c.Transfers(name)
 	t.Policy.Premium = t.Premium.Plan()

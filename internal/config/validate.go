@@ -64,6 +64,7 @@ func (c Config) Validate() error {
 	c.checkListen(&k)
 	c.checkTLS(&k)
 	c.checkPublicURL(&k)
+	c.checkSecurity(&k)
 	// Pebble requires the lower bounds. The upper bounds only catch typos.
 	k.number("storage.cache_bytes", c.Storage.CacheBytes, minStoreBytes, 1<<40)
 	k.number("storage.mem_table_bytes", c.Storage.MemTableBytes, minStoreBytes, 2<<30)
@@ -155,6 +156,21 @@ func (c Config) checkPublicURL(k *checker) {
 	isWeb := strings.HasPrefix(origin, "https://") || strings.HasPrefix(origin, "http://")
 	if c.PublicURL != "" && (!isWeb || !httpapi.ValidOrigin(origin)) {
 		k.refuse("public_url is %q; it must look like https://chat.example.com, because Kith cannot be served under a path", c.PublicURL)
+	}
+}
+
+// minLinkSecretBytes makes link_secret impossible to guess for someone who has a backup and one new link.
+const minLinkSecretBytes = 32
+
+// contactURL matches the kinds of contact that RFC 9116 §2.5.3 names. It admits no spaces or line breaks.
+var contactURL = regexp.MustCompile(`^(mailto:[!-~]+@|https://|tel:)[!-~]+$`)
+
+func (c Config) checkSecurity(k *checker) {
+	if c.SecurityContact != "" && !contactURL.MatchString(c.SecurityContact) {
+		k.refuse("security_contact is %q; it must look like mailto:security@example.com or https://example.com/security", c.SecurityContact)
+	}
+	if c.LinkSecret != "" && len(c.LinkSecret) < minLinkSecretBytes {
+		k.refuse("link_secret is too short; it must have at least %d random characters", minLinkSecretBytes)
 	}
 }
 

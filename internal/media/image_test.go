@@ -408,8 +408,8 @@ func TestScheduler_BoundsWaitForResources(t *testing.T) {
 				})
 				synctest.Wait()
 			}
-			if len(g.reached) != 2 || len(results) != 1 {
-				t.Errorf("%s: %d are at work and %d refused, want 2 and 1", name, len(g.reached), len(results))
+			if len(g.reached) != 2 || len(results) < count-maxWaiting {
+				t.Errorf("%s: %d are at work and %d refused, want 2 and at least %d", name, len(g.reached), len(results), count-maxWaiting)
 			}
 			time.Sleep(2*maxWait + time.Second) // The clock is not real.
 			close(g.open)

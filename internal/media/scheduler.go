@@ -11,12 +11,16 @@ import (
 	"time"
 
 	"golang.org/x/sync/semaphore"
+
+	"kith/actors/limiter"
 )
 
 const (
-	// maxWaiting limits the number of queued files, and maxWait limits each wait for memory or a core.
+	// maxWaiting limits the files in each queue, and maxWait limits each wait for a turn, memory or a core.
 	maxWaiting = 256
 	maxWait    = 30 * time.Second
+	// filesPerCore is how many ordinary files can compete for each core. Further files wait in the queue.
+	filesPerCore = 4
 	// The spare memory pool is 1/sparePart of the budget. By default it fits a 12-megapixel photo, which
 	// needs 70 MiB.
 	sparePart = 6
@@ -40,10 +44,12 @@ type Cleaner struct {
 	// An image that needs more than this is rejected. Ordinary photos can also use a small spare pool
 	// beyond this limit, so that one huge image does not block them. The default is DefaultMemoryBytes.
 	MemoryBytes int64
+	// Limiter divides the queues among the parties that WithParty names. It may be nil.
+	Limiter *limiter.Limiter
 
 	once                         sync.Once
 	cores, memory, spare, costly *semaphore.Weighted
-	waiting                      atomic.Int32
+	queue, costlyQueue           *limiter.Queue
 	waitingForMemory             atomic.Int32 // number of non-costly files waiting for memory
 
 	mu     sync.Mutex
@@ -53,6 +59,7 @@ type Cleaner struct {
 // lease holds the memory and the core that a Cleaner has granted to one file.
 type lease struct {
 	cleaner     *Cleaner
+	endTurn     func()
 	large       bool    // leaves less than costlyBytes of the budget for other files
 	noTimeLimit bool    // exempt from time limits, because cleaning a video is mostly disk I/O
 	claims      []claim // the core is acquired last, so it is never held while waiting
@@ -66,15 +73,51 @@ type claim struct {
 	n  int64
 }
 
-// newLease acquires memory and then a core, blocking if necessary. Only one costly file at a time can
-// compete for these resources, so an ordinary file never waits behind more than one costly file.
-func (c *Cleaner) newLease(ctx context.Context, memory int64, costly bool) (*lease, error) {
+type partyKey struct{}
+
+// WithParty returns a context that makes a Cleaner charge its work to party. A party with too many waiting files gets
+// an ErrBusy that wraps limiter.ErrShareExceeded.
+func WithParty(ctx context.Context, party limiter.Party) context.Context {
+	return context.WithValue(ctx, partyKey{}, party)
+}
+
+// Init creates the queues, which otherwise appear in the Limiter on first use. Set the exported fields before.
+func (c *Cleaner) Init() {
 	c.once.Do(func() {
-		c.cores = semaphore.NewWeighted(int64(cmp.Or(c.Cores, max(1, runtime.GOMAXPROCS(0)/2))))
+		cores := cmp.Or(c.Cores, max(1, runtime.GOMAXPROCS(0)/2))
+		c.cores = semaphore.NewWeighted(int64(cores))
 		c.memory, c.costly = semaphore.NewWeighted(c.budget()), semaphore.NewWeighted(1)
 		c.spare = semaphore.NewWeighted(c.budget() / sparePart)
+		c.queue = c.Limiter.NewQueue(limiter.Config{Name: "media", Capacity: maxWaiting, WorkersPerAccount: 1}, filesPerCore*cores)
+		c.costlyQueue = c.Limiter.NewQueue(limiter.Config{Name: "costly_media", Capacity: maxWaiting}, 1)
 	})
-	t, claims := &lease{cleaner: c, large: memory > c.budget()-costlyBytes}, []claim{{c.memory, memory}, {c.cores, 1}}
+}
+
+// awaitTurn waits until the party in ctx is next in its queue.
+func (c *Cleaner) awaitTurn(ctx context.Context, costly bool) (end func(), err error) {
+	queue := c.queue
+	if costly {
+		queue = c.costlyQueue
+	}
+	party, _ := ctx.Value(partyKey{}).(limiter.Party)
+	limited, cancel := context.WithTimeout(ctx, maxWait)
+	defer cancel()
+	end, err = queue.Acquire(limited, party)
+	if err != nil {
+		return nil, cmp.Or(ctx.Err(), fmt.Errorf("%w: %w", ErrBusy, err))
+	}
+	return end, nil
+}
+
+// newLease acquires a turn, memory and then a core, blocking if necessary. Only one costly file at a time can
+// compete for memory and cores, so an ordinary file never waits behind more than one costly file.
+func (c *Cleaner) newLease(ctx context.Context, memory int64, costly bool) (*lease, error) {
+	c.Init()
+	endTurn, err := c.awaitTurn(ctx, costly)
+	if err != nil {
+		return nil, err
+	}
+	t, claims := &lease{cleaner: c, endTurn: endTurn, large: memory > c.budget()-costlyBytes}, []claim{{c.memory, memory}, {c.cores, 1}}
 	if costly {
 		claims = append([]claim{{c.costly, 1}}, claims...)
 	} else if memory <= c.budget()/sparePart {
@@ -108,10 +151,6 @@ func (c *Cleaner) budget() int64 { return cmp.Or(c.MemoryBytes, DefaultMemoryByt
 func (c *Cleaner) acquire(ctx context.Context, s *semaphore.Weighted, n int64) error {
 	if err := ctx.Err(); err != nil || s.TryAcquire(n) {
 		return err
-	}
-	defer c.waiting.Add(-1)
-	if c.waiting.Add(1) > maxWaiting {
-		return ErrBusy
 	}
 	limited, cancel := context.WithTimeout(ctx, maxWait)
 	defer cancel()
@@ -176,6 +215,7 @@ func (l *lease) release() (heldUp time.Duration) {
 			one.of.Release(one.n)
 		}
 	}
+	l.endTurn()
 	return l.heldUp
 }
 

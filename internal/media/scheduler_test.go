@@ -6,10 +6,13 @@ import (
 	"image"
 	"io"
 	"math/rand/v2"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"kith/actors/limiter"
 )
 
 // Such a file costs its sender nothing, so a few accounts could keep the queue of photos full.
@@ -175,5 +178,31 @@ func TestScheduler_ThumbnailYieldsAfterEachRow(t *testing.T) {
 	shrink(m, m.Rect, SmallSide, func() bool { asked++; return asked < 100 })
 	if asked != 100 {
 		t.Errorf("it has asked %d times, want to end at the hundredth", asked)
+	}
+}
+
+func TestScheduler_BacklogOfOneTenantDoesNotDelayAnother(t *testing.T) {
+	for _, costly := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			c := &Cleaner{Cores: 1}
+			process := func(party limiter.Party) error {
+				turn, err := c.newLease(WithParty(t.Context(), party), 70<<20, costly)
+				if err == nil {
+					time.Sleep(slice)
+					turn.release()
+				}
+				return err
+			}
+			var backlog sync.WaitGroup
+			for account := range uint64(700) {
+				backlog.Go(func() { _ = process(limiter.Party{Tenant: 2, Account: 1 + account}) }) // Most are refused.
+			}
+			synctest.Wait()
+			began := time.Now()
+			if err := process(limiter.Party{Tenant: 1, Account: 1}); err != nil || time.Since(began) > (filesPerCore+1)*slice {
+				t.Errorf("costly = %t: another tenant gets %v after %v", costly, err, time.Since(began))
+			}
+			backlog.Wait()
+		})
 	}
 }

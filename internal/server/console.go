@@ -29,7 +29,7 @@ func (n *Node) openConsole(socket string) httpapi.Console {
 		},
 		Host: n.Host, Admin: Operator{n}, Notices: n.Notices, Log: n.recentLog, Webhooks: n.Webhooks, Backups: n.backupStatus, Settings: n.settings, Mailbox: n.Config.Mailbox,
 		Monitor: monitor.Open(filepath.Join(n.Config.DataDir, datadir.FiguresFile), n.Metrics, n.Log, time.Now), Diagnostics: n.diagnostics.Totals,
-		FlushAdCounts: n.sponsored.Flush,
+		FlushAdCounts: n.sponsored.Flush, DiskRoom: n.Files.DiskRoom,
 	}
 	n.Console.RegisterRPCs()
 	n.monitor.Store(n.Console.Monitor)

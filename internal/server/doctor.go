@@ -104,6 +104,9 @@ func (d diagnosis) checkServer() findings {
 	covered := slices.Concat(d.encryptionNotices(), d.keyReminderNotices(), d.backupNotices(), d.relayNotices())
 	others := slices.DeleteFunc(d.Notices(), func(n monitor.Notice) bool { return slices.Contains(covered, n) })
 	all := append(findings{doctor.OK.Findingf("Version %s is ready.", Version)}, findingsOf(doctor.Warning, others)...)
+	if d.Config.IsHTTPS() && d.Config.SecurityContact == "" {
+		all = append(all, doctor.Skipped.Findingf("No address for security reports is published. To serve %s, set security_contact.", securityTxtPath))
+	}
 	if d.Config.ClusterFolders().IsMember() && d.Config.Cluster.Listen == "" {
 		all = append(all, doctor.Warning.Findingf("If this node loses its data directory, it starts as a new, empty server.").
 			WithFix("Add a [cluster] section to its configuration, and restart it. See /docs/cluster."))

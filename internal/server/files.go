@@ -66,17 +66,26 @@ func (n *Node) openFiles() error {
 	if n.clusterFiles, err = n.Host.Files(store, filepath.Join(uploads, "incoming")); err != nil {
 		return fmt.Errorf("file storage: %w", err)
 	}
+	var storedBytes func(*tenancy.Tenant) uint64
 	if !n.Config.Files.S3.Set() {
-		store = n.clusterFiles
+		store, storedBytes = n.clusterFiles, n.storedBytes
 	}
 	n.Files, err = files.New(files.Deps{
 		Registry: registry, Store: store, Peers: n.clusterFiles, Dir: uploads, MaxTransfers: n.Config.MaxTransfers(), UploadStallTimeout: n.Config.Files.UploadStallTimeout,
 		KeepFree:    2 * uint64(n.Config.Storage.MinFreeBytes), // As the disk fills, reject uploads well before messages.
 		MemoryBytes: n.Config.Files.MemoryBytes, Post: n.Webhooks.Post, Log: n.Log, Metrics: n.Metrics,
 		Tenants: n.Tenants, Scanner: func(t *tenancy.Tenant) files.Scanner { return settingsOf(t).Scanner }, Pool: n.outbound,
-		EncryptAtRest: n.DB.Keys() != nil,
+		EncryptAtRest: n.DB.Keys() != nil, StoredBytes: storedBytes,
 	})
 	return err
+}
+
+// storedBytes returns the size of a tenant's objects in this replica set.
+func (n *Node) storedBytes(t *tenancy.Tenant) uint64 {
+	rows := n.DB.Snapshot()
+	defer rows.Close()                                                    //nolint:errcheck // A view that was only read has no error.
+	bytes, _ := feature.StoredBytes(n.registry, rows, t.Number, t.Policy) // A separate metric reports store damage.
+	return bytes
 }
 
 // requireFilesDisk returns an error if the objects directory looks new but the store has recorded files,

@@ -118,6 +118,7 @@ func (g *Gateway) openListeners() (err error) {
 	if limits.Proxies, err = ratelimit.ParseProxies(g.Config.TrustedProxies); err != nil {
 		return fmt.Errorf("trusted_proxies: %w", err)
 	}
+	limits.HTTPS = g.Config.IsHTTPS()
 	reserve := gatewayDescriptors(g.Config)
 	if g.Socket, err = newSocketServer(g.Config, g.hub, g.certs, limits.Proxies, reserve, g.Log, g.Metrics); err != nil {
 		return err

@@ -76,7 +76,7 @@ func (n *Node) openClients() error {
 		return err
 	}
 	limits := n.Config.HTTP
-	limits.Origins, limits.Proxies = n.Config.Origins, proxies
+	limits.Origins, limits.Proxies, limits.HTTPS = n.Config.Origins, proxies, n.Config.IsHTTPS()
 	var page fs.FS
 	if n.Config.Web {
 		page = web.Files()

@@ -93,6 +93,7 @@ func (n *Node) listServices(clockRight bool) []service {
 		{Mount: (&exports.Service{Exporter: Exporter{n}}).Mount},
 		{Mount: func(h *httpapi.Server) error { return h.Handle(processorsService{n}, "Processors") }},
 		{Mount: n.mountDocs},
+		{Mount: n.mountSecurityTxt},
 		{Mount: n.mountProxyProbe},
 		n.diagnosticsService(),
 		n.meteringService(),

@@ -107,6 +107,9 @@ func (d *Draft) Sync() error { return d.file.Sync() }
 // Close closes the file without syncing it.
 func (d *Draft) Close() error { return d.file.Close() }
 
+// StatOnDisk is like Stat, but reports the size after encryption, and can run concurrently with other methods.
+func (d *Draft) StatOnDisk() (fs.FileInfo, error) { return d.file.Stat() }
+
 // Stat describes the file. The size excludes the padding.
 func (d *Draft) Stat() (fs.FileInfo, error) {
 	info, err := d.file.Stat()

@@ -102,20 +102,21 @@ func TestBudget_LimitsUploads(t *testing.T) {
 	t.Parallel()
 	skipBeforeMidnight(t)
 	s := startServer(t, t.TempDir(), "tenants.demo.policy.account_daily_upload_bytes=2MiB", "tenants.demo.policy.tenant_daily_upload_bytes=8MiB")
-	for _, c := range []struct {
-		user    string
-		bytes   int
-		refusal string
-	}{
-		{"ann", 3 << 20, "your daily upload limit"}, {"ann", 2 << 20, ""}, {"ann", 1, "your daily upload limit"},
-		{"bob", 2 << 20, ""}, {"cat", 2 << 20, ""}, {"dan", 1 << 20, "server's daily upload limit"}, {"dan", 20 << 10, ""},
-	} {
-		if _, err := s.Call(c.user, "Files.Begin", fmt.Sprintf(`{"bytes":%d}`, c.bytes)); c.refusal != "" {
-			servertest.WantError(t, fmt.Sprint(c), err, c.refusal)
-		} else {
-			must(t, err)
-		}
+	begin := func(user string, bytes, status int, reason string) {
+		t.Helper()
+		s.clientFor(t, user).request("POST", "/v1/uploads", nil, "Upload-Length", fmt.Sprint(bytes)).Want(t, status, reason)
 	}
+	begin("ann", 3<<20, 413, "your daily upload limit")
+	begin("ann", 2<<20, 201, "")
+	begin("ann", 1, 413, "your daily upload limit")
+	for i := range 25 { // Declared sizes do not count toward the tenant's budget.
+		begin(fmt.Sprint("eve", i), 2<<20, 201, "")
+	}
+	s.clientFor(t, "bob").upload(randomBytes(2<<20), "")
+	s.clientFor(t, "cat").upload(randomBytes(2<<20), "")
+	s.clientFor(t, "fay").uploadEncrypted(string(randomBytes(2 << 20)))
+	begin("dan", 1<<20, 413, "server's daily upload limit")
+	begin("dan", 20<<10, 201, "")
 	s.SendText(t, "ann", s.OpenDirect(t), "messages have their own budget")
 }
 

@@ -310,17 +310,6 @@ func TestUploads_AreLimitedPerUser(t *testing.T) {
 	s.awaitFileCount(t, 1)
 }
 
-func TestUploads_RespectTenantQuotaWhenConcurrent(t *testing.T) {
-	t.Parallel()
-	s := startServer(t, t.TempDir(), "tenants.demo.policy.tenant_file_bytes=150")
-	ann := s.clientFor(t, "ann")
-	first, second := ann.beginUpload(100), ann.beginUpload(100)
-	ann.patch(first, 0, randomBytes(100)).Want(t, 204, "")
-	s.AwaitSettled()
-	ann.patch(second, 0, randomBytes(100)).Want(t, 413, "run out of space")
-	s.awaitFileCount(t, 1)
-}
-
 func TestUploads_ReserveDiskForMessages(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

@@ -132,6 +132,7 @@ inConsole('each page of the console has no barriers, and its curl works', async 
     configuration: '(not shown)',
     encryption: '1 available, 1 required',
     calls: 'Relay traffic',
+    files: 'Free for files',
   };
   for (const [i, [path, text]] of Object.entries(pages).entries()) {
     await page.emulateMedia({ colorScheme: i % 2 ? 'dark' : 'light' });

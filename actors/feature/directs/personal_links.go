@@ -54,7 +54,7 @@ func previewLink(v *entity.View, req *pb.PreviewPersonalLinkRequest) (*pb.Invite
 }
 
 func askLinkOwner(v *entity.View, token string) (*pb.CheckPersonalLinkResponse, error) {
-	owner, _ := entity.UnsealID(v, linkPurpose, token)
+	owner, _ := entity.UnsealID(v, linkPurpose+v.Policy().LinkSecret, token)
 	if owner == 0 {
 		return nil, errPersonalLinkInvalid
 	}
@@ -86,12 +86,12 @@ func currentToken(v entity.Viewer) string {
 	if !ok || link.Revoked {
 		return ""
 	}
-	return entity.SealID(v, linkPurpose, v.Self().ID, uint64(link.At))
+	return entity.SealID(v, linkPurpose+v.Policy().LinkSecret, v.Self().ID, uint64(link.At))
 }
 
 func isWorkingLink(v entity.Viewer, token string) bool {
 	link, ok := personalLinks.Get(v)
-	owner, at := entity.UnsealID(v, linkPurpose, token)
+	owner, at := entity.UnsealID(v, linkPurpose+v.Policy().LinkSecret, token)
 	return ok && !link.Revoked && owner == v.Self().ID && at == uint64(link.At) &&
 		!user.IsErased(v) && !user.IsSuspended(v) && !user.IsLimited(v)
 }

@@ -69,8 +69,7 @@ func resize(tx *entity.Tx, objects, files int64) {
 
 func getBlob(v *entity.View, req *pb.GetBlobRequest) (*pb.GetBlobResponse, error) {
 	if req.Content == "" {
-		size, _ := blobIndexSizes.Get(v)
-		return &pb.GetBlobResponse{Bytes: size.GetFileBytes()}, nil
+		return &pb.GetBlobResponse{Bytes: shardBytes(v)}, nil
 	}
 	row, _ := contents.Get(v, pb.IndexedBlobKey{Content: req.Content})
 	return &pb.GetBlobResponse{Object: row.GetObject(), Key: row.GetKey()}, nil
@@ -93,44 +92,21 @@ func deleted(tx *entity.Tx, req *pb.ObjectDeletedRequest) (*pb.ObjectDeletedResp
 	return &pb.ObjectDeletedResponse{}, nil
 }
 
-// requireTenantCapacity returns an error if adding bytes would exceed tenant_file_bytes. Unfinished
-// uploads are not counted.
-func requireTenantCapacity(v entity.Viewer, bytes uint64) error {
-	most := uint64(tenantBytes.Of(v))
-	if most == 0 {
-		return nil
-	}
-	var each []*pb.GetBlobRequest
-	for i := range blobIndexDigits {
-		if digit := blobIndexDigits[i:]; blobIndexOf(v, digit) != v.Self() {
-			each = append(each, &pb.GetBlobRequest{Shard: pb.BlobIndexShard(digit)})
-		} else { // A command cannot ask its own entity.
-			size, _ := blobIndexSizes.Get(v)
-			bytes += size.GetFileBytes()
-		}
-	}
-	for _, index := range entity.AskAll[*pb.GetBlobResponse](v, each) {
-		if index.Err != nil {
-			return index.Err
-		}
-		bytes += index.Reply.Bytes
-	}
-	if bytes > most {
-		return errFileStorageFull
-	}
-	return nil
-}
-
 // checkBlobIndex verifies a shard's size counters against its rows.
 func checkBlobIndex(v *entity.View, report func(sentence string)) {
-	objects, files := uint64(0), uint64(0)
+	var objects, files, uploads uint64
 	for _, row := range contents.Scan(v, nil) {
 		objects, files = objects+row.Bytes, files+row.Bytes*uint64(row.Files)
 	}
 	for _, f := range encryptedFiles.Scan(v, nil) {
 		objects, files = objects+storedBytes(f), files+storedBytes(f)
+		uploads += countedEncryptedBytes(f)
 	}
-	if size, _ := blobIndexSizes.Get(v); size.GetBytes() != objects || size.GetFileBytes() != files {
+	size, _ := blobIndexSizes.Get(v)
+	if size.GetEncryptedUploadBytes() != uploads {
+		report(fmt.Sprintf("a blob index has %d bytes in encrypted uploads, but its counter is %d", uploads, size.GetEncryptedUploadBytes()))
+	}
+	if size.GetBytes() != objects || size.GetFileBytes() != files {
 		report(fmt.Sprintf("a blob index has %d bytes in objects and %d in files, but its counters are %d and %d", objects, files, size.GetBytes(), size.GetFileBytes()))
 	}
 }

@@ -12,8 +12,9 @@ import (
 	"kith/actors/user"
 )
 
-// An encrypted file has no owner, so its row is in the blob index. The commands in this file must not store
-// their caller: they have no request IDs, send no tells, and set only anonymous timers.
+// An encrypted file's row is in the blob index, and its uploader has a second row for the quota (decision 527).
+// Nothing may record who downloads or deletes a file, or exactly when it was uploaded, so the commands in this file
+// have no request IDs and set only anonymous timers.
 
 var encryptedFileTTL = policy.NewDuration("encrypted_file_ttl", 30*day, policy.Setting[time.Duration]{Min: day, Max: 365 * day,
 	About: "is how long the attachments of encrypted chats are stored, unless file_ttl is shorter. They are deleted at the following midnight (UTC). " +
@@ -21,23 +22,50 @@ var encryptedFileTTL = policy.NewDuration("encrypted_file_ttl", 30*day, policy.S
 
 var encryptedFiles = entity.TableBy[pb.EncryptedFileKey]()
 
-func createEncrypted(tx *entity.Tx, req *pb.CreateEncryptedFileRequest) (*pb.CreateEncryptedFileResponse, error) {
+func admitEncrypted(tx *entity.Tx, req *pb.AdmitEncryptedFileRequest) (*pb.CreateEncryptedFileResponse, error) {
 	if !user.Encryption.Of(tx) {
 		return nil, user.ErrEncryptionDisabled
+	}
+	if err := user.Claim(tx, tx.Caller().User); err != nil {
+		return nil, err
 	}
 	if err := validateSize(req.Bytes, maxFileBytes.Of(tx)); err != nil {
 		return nil, err
 	}
-	if err := tx.ChargeUpload(int64(max(minWeight, req.Bytes))); err != nil {
+	if err := chargeUpload(tx, req.Bytes); err != nil {
 		return nil, err
 	}
-	if err := requireTenantCapacity(tx, req.Bytes); err != nil {
+	create := &pb.CreateEncryptedFileRequest{
+		Shard: pb.BlobIndexShard(req.Id), Id: req.Id, Bytes: req.Bytes, DeleteToken: req.DeleteToken, Uploader: tx.Self().ID,
+	}
+	if err := tx.Reserve(create); err != nil {
 		return nil, err
 	}
+	user.EncryptedFiles.Put(tx, pb.OwnEncryptedFileKey{Id: req.Id}, &pb.OwnEncryptedFile{Bytes: req.Bytes})
+	resizeSpace(tx, spaces.Edit(tx), int64(max(minWeight, req.Bytes)))
+	expiresAt, _ := encryptedDeadlines(tx)
+	return &pb.CreateEncryptedFileResponse{ExpiresAt: expiresAt}, nil
+}
+
+func releaseEncrypted(tx *entity.Tx, req *pb.ReleaseEncryptedFileRequest) (*pb.DeleteEncryptedFileResponse, error) {
+	key := pb.OwnEncryptedFileKey{Id: req.Id}
+	if f, ok := user.EncryptedFiles.Get(tx, key); ok {
+		forgetEncrypted(tx, key, f)
+	}
+	return &pb.DeleteEncryptedFileResponse{}, nil
+}
+
+// forgetEncrypted removes an encrypted file from its uploader's quota.
+func forgetEncrypted(tx *entity.Tx, key pb.OwnEncryptedFileKey, f *pb.OwnEncryptedFile) {
+	user.EncryptedFiles.Delete(tx, key)
+	resizeSpace(tx, spaces.Edit(tx), -int64(max(minWeight, f.Bytes)))
+}
+
+func createEncrypted(tx *entity.Tx, req *pb.CreateEncryptedFileRequest) (*pb.CreateEncryptedFileResponse, error) {
 	if encryptedFiles.Has(tx, pb.EncryptedFileKey{Id: req.Id}) {
 		return nil, entity.ErrFieldInvalid.With("id", "is already in use")
 	}
-	f := &pb.EncryptedFile{Bytes: req.Bytes, DeleteTokenHash: hashDeleteToken(tx, req.DeleteToken)}
+	f := &pb.EncryptedFile{Bytes: req.Bytes, DeleteTokenHash: hashDeleteToken(tx, req.DeleteToken), Uploader: req.Uploader}
 	f.ExpiresAt, f.UploadUntil = encryptedDeadlines(tx)
 	putEncrypted(tx, req.Id, f)
 	return &pb.CreateEncryptedFileResponse{ExpiresAt: f.ExpiresAt}, nil
@@ -54,7 +82,7 @@ func encryptedUpload(v *entity.View, req *pb.EncryptedUploadRequest) (*pb.Upload
 	} else {
 		file.Due = encryptedDue(f)
 	}
-	return &pb.UploadResponse{File: file, Object: req.Id}, nil
+	return &pb.UploadResponse{File: file, Object: req.Id, Account: f.Uploader}, nil
 }
 
 func progressEncrypted(tx *entity.Tx, req *pb.EncryptedFileProgressRequest) (*pb.FileProgressResponse, error) {
@@ -68,7 +96,9 @@ func progressEncrypted(tx *entity.Tx, req *pb.EncryptedFileProgressRequest) (*pb
 	if f.Content, err = promise(tx, f.Content, req.Hash); err != nil {
 		return nil, err
 	}
-	f.Received = min(req.Received, f.Bytes-1) // Only Finish may complete the file.
+	received := min(req.Received, f.Bytes-1) // Only Finish may complete the file.
+	countReceived(tx, f.Received, received)
+	f.Received = received
 	encryptedFiles.Put(tx, pb.EncryptedFileKey{Id: req.Id}, f)
 	return &pb.FileProgressResponse{}, nil
 }
@@ -78,9 +108,10 @@ func finishEncrypted(tx *entity.Tx, req *pb.FinishEncryptedFileRequest) (*pb.Fin
 	if err != nil {
 		return nil, err
 	}
-	if err := requireTenantCapacity(tx, f.Bytes); err != nil { // Concurrent uploads may have used up the space since Begin.
+	if err := requireTenantWithinQuota(tx); err != nil {
 		return nil, err
 	}
+	countReceived(tx, f.Received, f.Bytes)
 	f.Received, f.UploadUntil, f.Content, f.Checksums = f.Bytes, 0, contentOf(tx, req.Hash), req.Checksums
 	putEncrypted(tx, req.Id, f)
 	resize(tx, int64(f.Bytes), int64(f.Bytes))
@@ -110,7 +141,7 @@ func locateEncrypted(v *entity.View, req *pb.LocateEncryptedFileRequest) (*pb.Lo
 
 func removeEncrypted(tx *entity.Tx, req *pb.RemoveEncryptedFileRequest) (*pb.DeleteEncryptedFileResponse, error) {
 	if f, ok := encryptedFiles.Get(tx, pb.EncryptedFileKey{Id: req.Id}); ok {
-		if !hmac.Equal(f.DeleteTokenHash, hashDeleteToken(tx, req.DeleteToken)) {
+		if !req.Force && !hmac.Equal(f.DeleteTokenHash, hashDeleteToken(tx, req.DeleteToken)) {
 			return nil, entity.ErrFieldInvalid.With("delete_token", "does not belong to this file")
 		}
 		dropEncrypted(tx, req.Id, f)
@@ -177,9 +208,29 @@ func encryptedDue(f *pb.EncryptedFile) int64 {
 	return min(f.ExpiresAt, f.UploadUntil)
 }
 
-// putEncrypted stores a file and sets its expiry timer.
+// countedEncryptedBytes returns what an unfinished file adds to its shard's encrypted_upload_bytes.
+func countedEncryptedBytes(f *pb.EncryptedFile) uint64 {
+	if f.GetCounted() {
+		return f.Bytes
+	}
+	return 0
+}
+
+// countEncrypted updates the size of the shard's unfinished uploads when a file changes from old to f. Either can be nil.
+func countEncrypted(tx *entity.Tx, old, f *pb.EncryptedFile) {
+	if change := countedEncryptedBytes(f) - countedEncryptedBytes(old); change != 0 {
+		size := blobIndexSizes.Edit(tx)
+		size.EncryptedUploadBytes += change
+		blobIndexSizes.Put(tx, size)
+	}
+}
+
+// putEncrypted stores a file, counts it while it is unfinished, and sets its expiry timer.
 func putEncrypted(tx *entity.Tx, id string, f *pb.EncryptedFile) {
 	key := pb.EncryptedFileKey{Id: id}
+	old, _ := encryptedFiles.Get(tx, key)
+	f.Counted = !isComplete(f)
+	countEncrypted(tx, old, f)
 	encryptedFiles.Put(tx, key, f)
 	tx.TellAtAnonymous(key.AppendTo(nil), time.UnixMilli(encryptedDue(f)), &pb.ExpireEncryptedFileRequest{Id: id})
 }
@@ -190,5 +241,9 @@ func dropEncrypted(tx *entity.Tx, id string, f *pb.EncryptedFile) {
 	encryptedFiles.Delete(tx, key)
 	tx.CancelTimer(key.AppendTo(nil), &pb.ExpireEncryptedFileRequest{})
 	resize(tx, -int64(storedBytes(f)), -int64(storedBytes(f)))
+	countEncrypted(tx, f, nil)
 	discardObject(tx, cmp.Or(f.Object, id))
+	if f.Uploader != 0 {
+		tx.Tell(userOf(tx, f.Uploader), &pb.ReleaseEncryptedFileRequest{Id: id})
+	}
 }

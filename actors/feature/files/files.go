@@ -7,8 +7,8 @@
 //   - A conversation decides who may download its attachments (attachments.go).
 //   - The blob index deduplicates content and discards unreferenced objects (blob_index.go).
 //
-// The attachments of encrypted chats have no owner or conversation (encrypted_files.go). A case keeps
-// reported files independently of both (evidence.go).
+// The attachments of encrypted chats have no conversation (encrypted_files.go). A case keeps reported
+// files independently of their owner (evidence.go). quotas.go counts the bytes of each account and tenant.
 package files
 
 import (
@@ -45,11 +45,18 @@ var Feature = entity.Feature{Name: "files", Parts: []entity.Part{
 	entity.Command(expire),
 	entity.OnChange(conversation.FileTTL, pb.Kind_USER, onTTLChanged),
 	entity.Command(review),
+	entity.Command(purge),
 	entity.Before(beforeChangeProfile),
 	entity.Before(beforeSetFriendRules),
 	entity.Before(beforePutVaultItem),
 	entity.Before(beforeEraseAccountPage),
 	entity.Verify(pb.Kind_USER, checkOwn),
+
+	entity.Query(usage),
+	entity.Command(chargeOwner),
+	entity.Command(chargeTenant),
+	entity.Backfill(pb.Kind_USER, countOldFiles),
+	entity.Backfill(pb.Kind_NAME, countOldEncryptedUploads),
 
 	entity.After(onMessageSent),
 	entity.After(onMessageEdited),
@@ -75,6 +82,8 @@ var Feature = entity.Feature{Name: "files", Parts: []entity.Part{
 	entity.Command(attachEvidence),
 	entity.Query(findEvidence),
 
+	entity.Command(admitEncrypted),
+	entity.Command(releaseEncrypted),
 	entity.Command(createEncrypted),
 	entity.Query(encryptedUpload),
 	entity.Command(progressEncrypted),
@@ -83,6 +92,7 @@ var Feature = entity.Feature{Name: "files", Parts: []entity.Part{
 	entity.Query(locateEncrypted),
 	entity.Command(removeEncrypted),
 	entity.Command(expireEncrypted),
+	entity.Command(reviewEncrypted),
 
 	entity.Command(retainBlob),
 	entity.Command(releaseBlob),
@@ -108,9 +118,10 @@ var (
 		About:    "limits the size of one file. Zero disables uploads. The default matches Agora, and the chatters profile matches Telegram."})
 	quotaBytes = policy.NewInt("file_quota_bytes", 10*gib, policy.Setting[int]{Unit: "bytes", Min: mib, Max: 1 << 50, Premium: true,
 		Profiles: map[string]int{"easemob": gib, "chatters": 100 * gib, "bench": 1 << 50},
-		About:    "limits the total size of a user's files. Each file counts as at least 16 KiB. The default holds a few thousand photos and a few hours of video."})
+		About:    "limits the total size of a user's files, including unfinished uploads, the attachments of encrypted chats and the files of their bots. Each file counts as at least 16 KiB. The default holds a few thousand photos and a few hours of video."})
 	tenantBytes = policy.NewInt("tenant_file_bytes", 0, policy.Setting[int]{Unit: "bytes", Min: 0, Max: 1 << 60,
-		About: "limits the total size of all users' files. Zero means no limit. Uploads count only once they complete, so simultaneous uploads can exceed the limit."})
+		About: "limits the total size of all users' files, including unfinished uploads. The last quarter is reserved for accounts that store little. " +
+			"With zero, only the tenant's share of the disk applies."})
 	maxUploads = policy.NewInt("max_uploads", 50, policy.Setting[int]{Unit: "uploads", Min: 1, Max: 1000,
 		About: "limits the number of unfinished uploads per user. The default is enough for five albums."})
 	uploadTTL = policy.NewDuration("upload_ttl", day, policy.Setting[time.Duration]{Min: time.Hour, Max: 7 * day,

@@ -21,6 +21,8 @@ const (
 	closeWait = 10 * time.Second
 	// filesBatch limits the files or messages that one Step updates. A message has up to 20 files.
 	filesBatch = 40
+	// PurgeBatch is the number of files that Files.Purge deletes, unless fewer are left.
+	PurgeBatch = filesBatch
 )
 
 var spaces = entity.OneRow[pb.FileSpace]()
@@ -48,6 +50,7 @@ func put(tx *entity.Tx, id uint64, f *pb.OwnFile) {
 		tx.TellAt(key.AppendTo(nil), time.UnixMilli(end), &pb.ExpireFileRequest{Id: id})
 		f.Due = end
 	}
+	f.Counted = f.State == pb.OwnFile_UPLOADING
 	old, _ := user.Files.Get(tx, key)
 	count(tx, old, f)
 	user.Files.Put(tx, key, f)
@@ -67,16 +70,25 @@ func endOf(tx *entity.Tx, id uint64, f *pb.OwnFile) int64 {
 	}
 }
 
-// count updates the user's storage usage when a file changes from old to f. old is nil for a new file, and
-// f is nil for a deleted file.
+// count updates the storage of the user and the tenant when a file changes from old to f. old is nil for a new file,
+// and f is nil for a deleted file.
 func count(tx *entity.Tx, old, f *pb.OwnFile) {
+	if change := countedUploadBytes(f) - countedUploadBytes(old); change != 0 {
+		tx.Tell(uploadShardOf(tx), &pb.ChargeFileTenantRequest{Bytes: change})
+	}
 	if weight(old) == weight(f) && uploading(old) == uploading(f) {
 		return
 	}
 	space := spaces.Edit(tx)
-	space.Bytes += weight(f) - weight(old)
 	space.Uploads += uploading(f) - uploading(old)
-	spaces.Put(tx, space)
+	resizeSpace(tx, space, int64(weight(f)-weight(old)))
+}
+
+func countedUploadBytes(f *pb.OwnFile) int64 {
+	if f.GetCounted() {
+		return int64(f.Length)
+	}
+	return 0
 }
 
 func weight(f *pb.OwnFile) uint64 {
@@ -130,8 +142,11 @@ func list(v *entity.View, req *pb.ListFilesRequest) (*pb.ListFilesResponse, erro
 	if err != nil {
 		return nil, err
 	}
-	space, _ := spaces.Get(v)
-	resp := &pb.ListFilesResponse{UsedBytes: space.GetBytes(), QuotaBytes: uint64(user.Limit(v, quotaBytes)), MaxFileBytes: uint64(user.Limit(v, maxFileBytes))}
+	used, err := accountBytes(v)
+	if err != nil {
+		return nil, err
+	}
+	resp := &pb.ListFilesResponse{UsedBytes: used, QuotaBytes: uint64(user.Limit(v, quotaBytes)), MaxFileBytes: uint64(user.Limit(v, maxFileBytes))}
 	resp.Files, resp.Cursor = entity.TakePage(func(yield func(uint64, *pb.FileItem) bool) {
 		for key, f := range user.Files.ScanBefore(v, pb.OwnFileKey{Id: cmp.Or(before, math.MaxUint64)}) {
 			if !yield(key.Id, itemOf(refOf(v, v.Self().ID, key.Id), f)) {
@@ -246,7 +261,7 @@ func onTTLChanged(tx *entity.Tx) {
 func review(tx *entity.Tx, req *pb.ReviewFilesRequest) (*pb.ReviewFilesResponse, error) {
 	left := filesBatch
 	for key, f := range user.Files.ScanAfter(tx, nil, pb.OwnFileKey{Id: req.After}) {
-		if endOf(tx, key.Id, f) != f.Due {
+		if endOf(tx, key.Id, f) != f.Due || f.Counted != (f.State == pb.OwnFile_UPLOADING) {
 			put(tx, key.Id, f.CloneVT())
 		}
 		if left--; left == 0 {
@@ -297,17 +312,41 @@ func beforePutVaultItem(tx *entity.Tx, req *pb.PutVaultItemRequest) (err error) 
 // beforeEraseAccountPage deletes one batch of an erased user's files. Erasure continues until none are
 // left.
 func beforeEraseAccountPage(tx *entity.Tx, _ *pb.EraseAccountPageRequest) error {
-	if !user.IsErased(tx) {
-		return nil
+	if user.IsErased(tx) {
+		dropBatch(tx, "")
 	}
-	left := filesBatch
+	return nil
+}
+
+func purge(tx *entity.Tx, _ *pb.PurgeFilesRequest) (*pb.PurgeFilesResponse, error) {
+	return dropBatch(tx, avatar(tx)), nil
+}
+
+// dropBatch deletes up to PurgeBatch of the user's files and encrypted files, except the file with the ref keep.
+func dropBatch(tx *entity.Tx, keep string) *pb.PurgeFilesResponse {
+	dropped := &pb.PurgeFilesResponse{}
+	_, keptID := parseRef(tx, keep)
 	for key, f := range user.Files.Scan(tx, nil) {
+		if key.Id == keptID {
+			continue
+		}
 		drop(tx, key.Id, f)
-		if left--; left == 0 {
+		dropped.Files++
+		dropped.Bytes += weight(f)
+		if dropped.Files == PurgeBatch {
+			return dropped
+		}
+	}
+	for key, f := range user.EncryptedFiles.Scan(tx, nil) {
+		forgetEncrypted(tx, key, f)
+		tx.Tell(blobIndexOf(tx, key.Id), &pb.RemoveEncryptedFileRequest{Id: key.Id, Force: true})
+		dropped.Files++
+		dropped.Bytes += max(minWeight, f.Bytes)
+		if dropped.Files == PurgeBatch {
 			break
 		}
 	}
-	return nil
+	return dropped
 }
 
 // checkOwn verifies the user's storage counters, and that every unused file has an expiry timer.
@@ -318,6 +357,9 @@ func checkOwn(v *entity.View, report func(sentence string)) {
 		if f.Uses == 0 && f.Due == 0 {
 			report("an unused file has no expiry timer")
 		}
+	}
+	for _, f := range user.EncryptedFiles.Scan(v, nil) {
+		bytes += max(minWeight, f.Bytes)
 	}
 	if space, _ := spaces.Get(v); space.GetBytes() != bytes || space.GetUploads() != uploads {
 		report(fmt.Sprintf("the user has %d bytes of files and %d unfinished uploads, but the counters are %d and %d", bytes, uploads, space.GetBytes(), space.GetUploads()))

@@ -33,10 +33,10 @@ func begin(tx *entity.Tx, req *pb.BeginFileRequest) (*pb.BeginFileResponse, erro
 	f := &pb.OwnFile{
 		Name: conversation.SanitizeFileName(req.Name), At: tx.Now().UnixMilli(), Length: req.Bytes, ClaimedMime: strings.ToLower(req.Mime), Original: req.Original,
 	}
-	space := spaces.Edit(tx)
-	if err := admit(tx, space, f); err != nil {
+	if err := admit(tx, f); err != nil {
 		return nil, err
 	}
+	space := spaces.Edit(tx)
 	space.LastId = max(space.LastId+1, uint64(max(0, f.At))*idsPerMilli)
 	spaces.Put(tx, space)
 	put(tx, space.LastId, f)
@@ -55,26 +55,18 @@ func beginAttachment(tx *entity.Tx, req *pb.BeginAttachmentRequest) (*pb.BeginAt
 }
 
 // admit validates a new upload and checks it against the user's and the tenant's limits.
-func admit(tx *entity.Tx, space *pb.FileSpace, f *pb.OwnFile) error {
+func admit(tx *entity.Tx, f *pb.OwnFile) error {
+	space, _ := spaces.Get(tx)
 	switch err := validateSize(f.Length, user.Limit(tx, maxFileBytes)); {
 	case err != nil:
 		return err
 	case len(f.ClaimedMime) > maxMimeBytes || !utf8.ValidString(f.ClaimedMime):
 		return entity.ErrFieldInvalid.With("mime", "must be a valid media type")
-	case space.Bytes+weight(f) > uint64(user.Limit(tx, quotaBytes)) && !usesTenantQuota(tx):
-		return errFileQuotaExceeded.With(user.Limit(tx, quotaBytes) / mib)
-	case int(space.Uploads) >= maxUploads.Of(tx):
+	case int(space.GetUploads()) >= maxUploads.Of(tx):
 		return errTooManyUploads.With(maxUploads.Of(tx))
 	}
-	if err := tx.ChargeUpload(int64(weight(f))); err != nil {
-		return err
-	}
-	return requireTenantCapacity(tx, f.Length)
+	return chargeUpload(tx, f.Length)
 }
-
-// usesTenantQuota reports whether tenant_file_bytes replaces the caller's own quota, because the caller
-// uploads for the whole app.
-func usesTenantQuota(v entity.Viewer) bool { return v.Caller().IsApp() && tenantBytes.Of(v) > 0 }
 
 // validateSize checks the size of a new upload against max_file_bytes.
 func validateSize(bytes uint64, limit int) error {
@@ -108,7 +100,9 @@ func progress(tx *entity.Tx, req *pb.FileProgressRequest) (*pb.FileProgressRespo
 	if f.Promised, err = promise(tx, f.Promised, req.Hash); err != nil {
 		return nil, err
 	}
-	f.Received = min(req.Received, f.Length-1) // Only Finish may report the full length, which clients treat as completion.
+	received := min(req.Received, f.Length-1) // Only Finish may report the full length, which clients treat as completion.
+	countReceived(tx, f.Received, received)
+	f.Received = received
 	put(tx, id, f)
 	return &pb.FileProgressResponse{}, nil
 }
@@ -141,9 +135,10 @@ func finish(tx *entity.Tx, req *pb.FinishFileRequest) (*pb.FinishFileResponse, e
 	if err != nil {
 		return nil, err
 	}
-	if err := requireTenantCapacity(tx, f.Length); err != nil { // Concurrent uploads may have used up the space since Begin.
+	if err := requireTenantWithinQuota(tx); err != nil {
 		return nil, err
 	}
+	countReceived(tx, f.Received, max(f.Length, objectBytes(req.Metadata))) // Thumbnails can be larger than their image.
 	f.State, f.Received, f.ClaimedMime, f.Metadata = pb.OwnFile_READY, f.Length, "", req.Metadata
 	f.Content, f.Promised = contentOf(tx, req.Hash), ""
 	if Scanned.Of(tx) {

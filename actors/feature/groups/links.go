@@ -94,7 +94,7 @@ func linkItem(v entity.Viewer, key pb.InviteLinkKey, row *pb.InviteLink, withTok
 // after a backup is restored.
 func tokenOf(v entity.Viewer, key pb.InviteLinkKey, row *pb.InviteLink) string {
 	id := strconv.FormatUint(uint64(key.Id), 10)
-	secret := v.KeyedHash("link", v.Self().String(), id, strconv.FormatInt(row.At, 10))
+	secret := v.KeyedHash("link"+v.Policy().LinkSecret, v.Self().String(), id, strconv.FormatInt(row.At, 10))
 	return id + "-" + base64.RawURLEncoding.EncodeToString(secret[:secretBytes])
 }
 

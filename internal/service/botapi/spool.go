@@ -35,7 +35,7 @@ func (r *request) newSpool() (*spool, error) {
 	if err != nil {
 		return nil, err
 	}
-	if s.file, err = r.Files.CreateTemp(maxUploadBytes); err != nil {
+	if s.file, err = r.Files.CreateTemp(r.bot.caller, maxUploadBytes); err != nil {
 		s.budget.release(s.owner, s.blocks)
 		return nil, errCannotSpool
 	}

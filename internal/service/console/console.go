@@ -3,7 +3,7 @@
 //
 // Responses never contain a message's content. Each access to
 // personal data is recorded before the response is sent. The cost of a request does not grow with
-// the size of the store.
+// the size of the store, except under /admin/files/.
 package console
 
 import (
@@ -54,6 +54,7 @@ type Console struct {
 	Settings func() []Setting
 	Mailbox  *signin.Mailbox // may be nil
 
+	DiskRoom      func() (uint64, error) // see files.Service.DiskRoom
 	Diagnostics   DiagnosticTotals
 	FlushAdCounts func(context.Context) // stores this node's pending views and clicks
 
@@ -82,6 +83,8 @@ func (c *Console) Handlers() map[string]httpapi.ConsoleHandler {
 		"webhooks/again":  httpapi.JSONHandler(c.redeliver),
 		"storage/budgets": httpapi.JSONHandler(c.budgets),
 		"storage":         httpapi.JSONHandler(c.storage),
+		"files/usage":     httpapi.JSONHandler(c.fileUsage),
+		"files/remove":    httpapi.JSONHandler(c.removeFiles),
 		"backups":         httpapi.JSONHandler(c.backups),
 		"diagnostics":     httpapi.JSONHandler(c.diagnostics),
 		"log":             listOf("lines", c.Log.Lines),

@@ -10,6 +10,8 @@ var (
 		"no conversation with this ID exists in {tenant}")
 	errConsoleUserNotFound = entity.DefineError(entity.NotFound, "console_user_not_found",
 		"no user with this ID exists in {tenant}")
+	errConsoleFileNotFound = entity.DefineError(entity.NotFound, "console_file_not_found",
+		"no encrypted file with this ID exists in {tenant}")
 	errWebhookAttemptNotFound = entity.DefineError(entity.NotFound, "webhook_attempt_not_found",
 		"only recent events can be redelivered; refresh the list")
 )

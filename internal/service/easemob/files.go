@@ -55,7 +55,7 @@ func uploadFile(r *request) (any, error) {
 	}
 	defer end()
 	limit := min(space.MaxFileBytes, maxUploadBytes)
-	temp, err := r.Files.CreateTemp(limit)
+	temp, err := r.Files.CreateTemp(r.adminCaller(), limit)
 	if err != nil {
 		return nil, err
 	}

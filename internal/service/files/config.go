@@ -17,8 +17,8 @@ type Config struct {
 	// S3 stores files in a bucket instead of on disk. Default: none.
 	S3 objects.S3Config `toml:"s3"`
 	// MaxTransfers limits concurrent uploads and downloads. Each uses a 64 KiB buffer and one HTTP
-	// connection. The limit is capped at half of http.max_conns, and at 256 with S3. Visitors to public
-	// pages can use at most a quarter of it. Default: 512.
+	// connection. The limit is capped at half of http.max_conns, and at 256 with S3. The slots are
+	// divided among developers, tenants and accounts. Default: 512.
 	MaxTransfers int `toml:"max_transfers"`
 	// MemoryBytes limits the total memory for creating thumbnails and stripping video metadata. Small
 	// files may exceed it by a sixth. A photo needs about 6 bytes per pixel, and is rejected if it does

@@ -7,6 +7,7 @@ import (
 	"io"
 
 	"kith/actors/entity"
+	"kith/actors/limiter"
 	"kith/actors/pb"
 	"kith/storage/objects"
 )
@@ -35,7 +36,7 @@ func (s *Service) StorePart(t entity.Tenant, object string, r io.Reader) (part *
 // SendPart writes a part of a data copy to w, using one of the caller's transfer slots. It returns ErrLost if the
 // object is missing or does not match its hash.
 func (s *Service) SendPart(w io.Writer, who entity.Caller, part *pb.DataCopyPart) error {
-	_, end, err := s.transfers.begin(who)
+	end, err := s.beginTransfer(limiter.PartyOf(who))
 	if err != nil {
 		return err
 	}

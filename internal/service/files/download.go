@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"kith/actors/entity"
+	"kith/actors/limiter"
 	"kith/actors/pb"
 	"kith/storage/objects"
 )
@@ -118,10 +119,9 @@ func (f *File) Open(from, bytes int64, allowed func() error) (*Download, error) 
 
 func (f *File) begin() (end func(), err error) {
 	if f.ByLink {
-		return f.service.transfers.beginLinked(f.who, f.name())
+		return f.service.beginLinkDownload(f.who, f.name())
 	}
-	_, end, err = f.service.transfers.begin(f.who)
-	return end, err
+	return f.service.beginTransfer(limiter.PartyOf(f.who))
 }
 
 func (f *File) open(from, bytes int64) (io.ReadCloser, error) {

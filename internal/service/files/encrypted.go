@@ -25,7 +25,7 @@ const (
 var encryptedID = regexp.MustCompile(`^[0-9a-f]{32}$`)
 
 // encryptedFile addresses the row of an encrypted file, and implements uploadRow. It calls the row's entity
-// as the server, so the entity does not learn who transfers or deletes the file.
+// as the server, so the entity does not learn who downloads or deletes the file.
 type encryptedFile struct {
 	service   *Service
 	server    entity.Caller
@@ -41,13 +41,13 @@ func (s *Service) encryptedFile(t entity.Tenant, id string) (*encryptedFile, err
 
 // beginEncrypted implements EncryptedFiles.Begin.
 func (s *Service) beginEncrypted(who entity.Caller, req *pb.BeginEncryptedFileRequest) (*pb.BeginEncryptedFileResponse, error) {
-	if err := s.requireDiskSpace(0); err != nil {
+	if err := s.admit(who, req.Bytes); err != nil {
 		return nil, err
 	}
 	random := make([]byte, encryptedIDBytes)
 	_, _ = rand.Read(random) // rand.Read never fails.
 	id, token := hex.EncodeToString(random), rand.Text()
-	created, err := call[*pb.CreateEncryptedFileResponse](s, who, &pb.CreateEncryptedFileRequest{Shard: pb.BlobIndexShard(id), Id: id, Bytes: req.Bytes, DeleteToken: token})
+	created, err := call[*pb.CreateEncryptedFileResponse](s, who, &pb.AdmitEncryptedFileRequest{Id: id, Bytes: req.Bytes, DeleteToken: token})
 	if err != nil {
 		s.ObserveBegin(&pb.BeginFileRequest{}, err)
 		return nil, err

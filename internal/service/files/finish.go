@@ -2,6 +2,7 @@ package files
 
 import (
 	"bufio"
+	"context"
 	"crypto/sha256"
 	"errors"
 	"hash/crc32"
@@ -10,6 +11,7 @@ import (
 	"strings"
 
 	"kith/actors/entity"
+	"kith/actors/limiter"
 	"kith/actors/pb"
 	"kith/internal/media"
 	"kith/storage/objects"
@@ -87,7 +89,7 @@ func (u *upload) clean() (facts *pb.FileMetadata, path string, err error) {
 		return facts, u.file.Name(), nil
 	}
 	facts.Mime = mime
-	path, err = u.cleanInTurn(kind, facts)
+	path, err = u.cleanMedia(kind, facts)
 	switch {
 	case err == nil, errors.Is(err, ErrDiskFull):
 		return facts, path, err
@@ -97,6 +99,8 @@ func (u *upload) clean() (facts *pb.FileMetadata, path string, err error) {
 		err = u.refuse(falseType, errUncleanable)
 	case errors.Is(err, media.ErrTooManyPixels):
 		err = u.refuse(tooManyPixels, errTooManyPixels)
+	case errors.Is(err, limiter.ErrShareExceeded):
+		err = u.metrics.problem(overloaded, errTooManyTransfers)
 	case errors.Is(err, media.ErrBusy):
 		err = u.metrics.problem(overloaded, errMediaProcessingBusy)
 	default:
@@ -105,13 +109,8 @@ func (u *upload) clean() (facts *pb.FileMetadata, path string, err error) {
 	return nil, "", err
 }
 
-func (u *upload) cleanInTurn(kind media.Kind, facts *pb.FileMetadata) (path string, err error) {
-	end, err := u.owner.acquireCleaner(u.group.Context())
-	if err != nil {
-		return "", err
-	}
-	defer end()
-	if !u.transfers.chargeDelay(u.who, 0) {
+func (u *upload) cleanMedia(kind media.Kind, facts *pb.FileMetadata) (path string, err error) {
+	if !u.chargeDelay(u.who, 0) {
 		return "", media.ErrBusy
 	}
 	switch kind {
@@ -123,9 +122,13 @@ func (u *upload) cleanInTurn(kind media.Kind, facts *pb.FileMetadata) (path stri
 	case media.Video:
 		facts.Kind = pb.FileMetadata_VIDEO
 	}
-	worked, err := u.cleaner.InPlace(u.group.Context(), u.file)
-	u.transfers.chargeDelay(u.who, worked)
+	worked, err := u.cleaner.InPlace(u.mediaContext(u.who), u.file)
+	u.chargeDelay(u.who, worked)
 	return u.file.Name(), err
+}
+
+func (s *Service) mediaContext(who entity.Caller) context.Context {
+	return media.WithParty(s.group.Context(), limiter.PartyOf(who))
 }
 
 func (u *upload) cleanImage(path string, facts *pb.FileMetadata) error {
@@ -134,8 +137,8 @@ func (u *upload) cleanImage(path string, facts *pb.FileMetadata) error {
 	}
 	return u.stage(path, u.key, func(out io.Writer) error {
 		w := bufio.NewWriterSize(out, bufferBytes)
-		p, err := u.cleaner.Image(u.group.Context(), w, u.file, int64(u.row.Length))
-		u.transfers.chargeDelay(u.who, p.HeldUp)
+		p, err := u.cleaner.Image(u.mediaContext(u.who), w, u.file, int64(u.row.Length))
+		u.chargeDelay(u.who, p.HeldUp)
 		facts.Width, facts.Height, facts.Blur, facts.ThumbnailMime = uint32(p.Width), uint32(p.Height), p.Blur, p.ThumbnailType
 		facts.Bytes, facts.MediumBytes, facts.SmallBytes = uint64(p.Bytes), uint64(p.MediumBytes), uint64(p.SmallBytes)
 		return errors.Join(err, w.Flush())

@@ -78,7 +78,7 @@ func (f *File) Send(x *httpapi.Exchange) *httpapi.Problem {
 		if err != nil {
 			return fileProblem(err)
 		}
-		x.Ctx.SetBodyStream(&downloadBody{Download: body, conn: x.Conn()}, int(length))
+		x.Ctx.SetBodyStream(&downloadBody{Download: body, conn: x.Conn(), pace: pace{transfers: f.service.transfers, maxStall: stallTimeout}}, int(length))
 	}
 	if x.Ctx.Response.StatusCode() == fasthttp.StatusPartialContent {
 		x.Ctx.Response.Header.SetContentRange(int(from), int(from+length-1), int(f.Bytes))
@@ -130,6 +130,7 @@ type downloadBody struct {
 	*Download
 	conn httpapi.Conn
 	to   io.Writer
+	pace pace
 }
 
 // WriteTo implements io.WriterTo, which fasthttp prefers.
@@ -143,11 +144,14 @@ func (b *downloadBody) WriteTo(w io.Writer) (int64, error) {
 // Write writes one buffer with a deadline. A media player that stops reading is disconnected, and resumes
 // with a range request.
 func (b *downloadBody) Write(buffer []byte) (int, error) {
+	began := time.Now()
 	// Check the context last, because the new deadline may overwrite one set by cancellation.
-	if err := errors.Join(b.conn.SetWriteDeadline(time.Now().Add(stallTimeout)), b.Context().Err()); err != nil {
+	if err := errors.Join(b.conn.SetWriteDeadline(b.pace.deadline(began)), b.Context().Err()); err != nil {
 		return 0, err
 	}
-	return b.to.Write(buffer)
+	n, err := b.to.Write(buffer)
+	b.pace.record(n, time.Since(began))
+	return n, err
 }
 
 // Close implements io.Closer. The server calls it when the response has ended.

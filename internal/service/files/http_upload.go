@@ -35,12 +35,6 @@ const (
 	chunkedLength = -1
 	// statusChecksum is the tus status code for a checksum mismatch.
 	statusChecksum = 460
-
-	// stallTimeout is how long a transfer may make no progress.
-	stallTimeout = 30 * time.Second
-	// minUploadRate is the minimum upload speed in bytes per second, enforced after stallTimeout. Even the
-	// slowest mobile networks exceed it, and a disconnected client can resume.
-	minUploadRate = 2 << 10
 )
 
 // withTusVersion rejects unsupported tus versions.
@@ -147,7 +141,7 @@ func (s *Service) patchUpload(x *httpapi.Exchange, record uploadRow) *httpapi.Pr
 func (s *Service) writeUpload(x *httpapi.Exchange, record uploadRow, piece Chunk) *httpapi.Problem {
 	c := x.Conn()
 	body := &uploadBody{conn: c, stream: x.Ctx.Request.BodyStream(), announced: int64(x.Ctx.Request.Header.ContentLength())}
-	body.maxStall = cmp.Or(s.UploadStallTimeout, stallTimeout)
+	body.pace = pace{transfers: s.transfers, maxStall: cmp.Or(s.UploadStallTimeout, stallTimeout)}
 	piece.Body = body.until
 	if p := parseChecksum(x, &piece); p != nil {
 		return p
@@ -216,15 +210,14 @@ type uploadBody struct {
 	announced int64     // Content-Length, or negative if chunked
 	ctx       context.Context
 	stop      func() bool
-	maxStall  time.Duration
-	began     time.Time
+	pace      pace
 	bytes     int64
 	whole     bool
 }
 
 // until returns b as a reader that fails once ctx is done.
 func (b *uploadBody) until(ctx context.Context) io.Reader {
-	b.ctx, b.began = ctx, time.Now()
+	b.ctx = ctx
 	b.stop = context.AfterFunc(ctx, func() { _ = b.conn.SetReadDeadline(time.Now()) }) // If this fails, Read fails too.
 	return b
 }
@@ -239,14 +232,15 @@ func (b *uploadBody) detach() {
 
 // Read implements io.Reader.
 func (b *uploadBody) Read(to []byte) (n int, err error) {
-	timeout := min(b.maxStall, b.maxStall+time.Duration(b.bytes/minUploadRate)*time.Second-time.Since(b.began))
+	began := time.Now()
 	// Check the context last, because the new deadline may overwrite one set by cancellation.
-	if err = errors.Join(b.conn.SetReadDeadline(time.Now().Add(timeout)), b.ctx.Err()); err != nil {
+	if err = errors.Join(b.conn.SetReadDeadline(b.pace.deadline(began)), b.ctx.Err()); err != nil {
 		return 0, err
 	}
 	if err = io.EOF; b.stream != nil {
 		n, err = b.stream.Read(to)
 	}
+	b.pace.record(n, time.Since(began))
 	if b.bytes += int64(n); err == io.EOF {
 		if b.bytes < b.announced { // fasthttp does not detect a truncated body.
 			return n, io.ErrUnexpectedEOF

@@ -1,8 +1,8 @@
 package files
 
 import (
-	"context"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -12,6 +12,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"kith/actors/entity"
+	"kith/actors/limiter"
 	"kith/actors/pb"
 	"kith/internal/media"
 	"kith/storage/objects"
@@ -26,93 +27,71 @@ func newService(t *testing.T, transfers int) *Service {
 	return s
 }
 
-// The cleaner has one queue, so nobody may have more than one file in it.
-func TestCleaner_UsersTakeTurns(t *testing.T) {
-	s := newService(t, 100)
-	turn := func(ctx context.Context, user uint64) (func(), error) {
-		ut, _, err := s.transfers.begin(entity.Caller{User: "somebody", Number: user})
-		if err != nil {
+func TestTransfers_OneAccountLeavesSlotsForOthers(t *testing.T) {
+	s := newService(t, 64)
+	eve := entity.UserCaller(1, "eve", "phone")
+	for i := range 1000 { // Most are refused.
+		_, _ = s.beginTransfer(limiter.PartyOf(eve))
+		_, _ = s.beginLinkDownload(eve, fmt.Sprint("file", i))
+	}
+	if _, err := s.beginTransfer(limiter.PartyOf(eve)); !errors.Is(err, errTooManyTransfers) {
+		t.Errorf("the account gets %v, want %v", err, errTooManyTransfers)
+	}
+	for range 4 {
+		if _, err := s.beginTransfer(limiter.PartyOf(entity.UserCaller(1, "ann", "phone"))); err != nil {
+			t.Errorf("another account gets %v", err)
+		}
+	}
+}
+
+func TestPace_EndsSlowTransfers(t *testing.T) {
+	for _, c := range []struct {
+		name           string
+		slots          int // of 4 that are in use
+		bytesPerSecond int
+		wantEnded      bool
+	}{
+		{"a trickle", 1, 100, true},
+		{"a slow network", 1, 8 << 10, false},
+		{"a slow network while slots are short", 3, 8 << 10, true},
+		{"an ordinary network while slots are short", 3, 32 << 10, false},
+	} {
+		p := pace{transfers: limiter.NewTenantPool(limiter.Config{Capacity: 4}), maxStall: stallTimeout}
+		if _, err := p.transfers.Take(limiter.Party{}, int64(c.slots)); err != nil {
 			t.Fatal(err)
 		}
-		return ut.acquireCleaner(ctx)
-	}
-	end, _ := turn(t.Context(), 1)
-	over, cancel := context.WithCancel(t.Context())
-	cancel()
-	for range 20 { // A select would choose at random if the turn were free.
-		if _, err := turn(over, 1); !errors.Is(err, context.Canceled) {
-			t.Fatalf("a second file of one person gets %v, want to wait", err)
+		p.record(100<<20, time.Second) // A fast start earns no time for later.
+		for range 90 {
+			p.record(c.bytesPerSecond, time.Second)
 		}
-	}
-	if _, err := turn(t.Context(), 2); err != nil {
-		t.Errorf("another person gets %v", err)
-	}
-	end()
-	if _, err := turn(t.Context(), 1); err != nil {
-		t.Errorf("the next file gets %v", err)
+		now := time.Now()
+		if ended := !p.deadline(now).After(now); ended != c.wantEnded {
+			t.Errorf("%s: ended = %t, want %t", c.name, ended, c.wantEnded)
+		}
 	}
 }
 
-func TestTransfers_FewUsersCannotTakeAll(t *testing.T) {
-	s := newService(t, 64)
-	for user := range uint64(8) {
-		for range 100 {
-			_, _, _ = s.transfers.begin(entity.Caller{User: "somebody", Number: user}) // Most are refused.
-		}
-	}
-	if _, _, err := s.transfers.begin(entity.Caller{User: "somebody", Number: 9}); err != nil {
-		t.Errorf("somebody else gets %v", err)
-	}
-}
-
-// Addresses cost nothing, so the share of each does not protect anybody.
-func TestTransfers_VisitorsCannotStarveUsers(t *testing.T) {
-	s := newService(t, 512)
-	var ends []func()
-	for address := range uint64(300) {
-		for range 40 {
-			if _, end, err := s.transfers.begin(entity.Caller{Number: 100 + address}); err == nil {
-				ends = append(ends, end)
-			}
-		}
-	}
-	for i := range maxUserTransfers {
-		if _, _, err := s.transfers.begin(entity.Caller{User: "ann", Number: 1}); err != nil {
-			t.Fatalf("transfer %d of a person gets %v", i+1, err)
-		}
-	}
-	ends[0]()
-	if _, _, err := s.transfers.begin(entity.Caller{Number: 99}); err != nil {
-		t.Errorf("a visitor gets %v after another one has ended", err)
-	}
-}
-
-func uploadOf(t *testing.T, s *Service, user uint64) *upload {
-	u := &upload{Service: s, who: entity.Caller{User: "somebody", Number: user}}
-	var err error
-	if u.owner, _, err = s.transfers.begin(u.who); err != nil {
-		t.Fatal(err)
-	}
-	return u
+func uploadOf(s *Service, user uint64) *upload {
+	return &upload{Service: s, who: entity.Caller{User: "somebody", Number: user}}
 }
 
 func TestCleaner_ThrottlesUserWhoDelaysOthers(t *testing.T) {
-	u := uploadOf(t, newService(t, 100), 1)
+	u := uploadOf(newService(t, 100), 1)
 	for range 70 { // Short times add up.
-		u.transfers.chargeDelay(u.who, 100*time.Millisecond)
+		u.chargeDelay(u.who, 100*time.Millisecond)
 	}
 	for _, kind := range []media.Kind{media.Image, media.Video, media.Sound} {
-		if _, err := u.cleanInTurn(kind, nil); !errors.Is(err, media.ErrBusy) {
+		if _, err := u.cleanMedia(kind, nil); !errors.Is(err, media.ErrBusy) {
 			t.Errorf("they get %v for a file of kind %v, want to try again", err, kind)
 		}
 	}
-	if !u.transfers.chargeDelay(entity.Caller{Number: 2}, 0) {
+	if !u.chargeDelay(entity.Caller{Number: 2}, 0) {
 		t.Error("somebody else waits, too")
 	}
 }
 
 func TestCleaner_ChargesVideoTimeToOwner(t *testing.T) {
-	u := uploadOf(t, newService(t, 100), 1)
+	u := uploadOf(newService(t, 100), 1)
 	path := filepath.Join(t.TempDir(), "video")
 	video := "\x00\x00\x00\x10ftypisom\x00\x00\x00\x00" + strings.Repeat("\x00\x00\x00\x08free", 1<<20)
 	err := os.WriteFile(path, []byte(video), 0o600)
@@ -123,9 +102,9 @@ func TestCleaner_ChargesVideoTimeToOwner(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer u.file.Close()
-	u.transfers.chargeDelay(u.who, 5900*time.Millisecond)
+	u.chargeDelay(u.who, 5900*time.Millisecond)
 	for range 100 {
-		if _, err := u.cleanInTurn(media.Video, &pb.FileMetadata{}); errors.Is(err, media.ErrBusy) {
+		if _, err := u.cleanMedia(media.Video, &pb.FileMetadata{}); errors.Is(err, media.ErrBusy) {
 			return
 		}
 	}

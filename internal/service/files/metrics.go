@@ -17,6 +17,7 @@ const (
 	wrongChecksum problem = "wrong_checksum"
 	stalled       problem = "stalled"
 	overloaded    problem = "crowded"
+	overShare     problem = "over_share"
 	diskFull      problem = "disk_full"
 	storeDown     problem = "store_down"
 	objectLost    problem = "object_lost"
@@ -46,7 +47,7 @@ func newMetrics(r prometheus.Registerer) (*metrics, error) {
 		}, []string{"problem"}),
 	}
 	for _, p := range []problem{
-		overLimit, unsafeName, falseType, tooManyPixels, wrongChecksum, stalled, overloaded, diskFull, storeDown, objectLost, scannerDown, scanRefused,
+		overLimit, unsafeName, falseType, tooManyPixels, wrongChecksum, stalled, overloaded, overShare, diskFull, storeDown, objectLost, scannerDown, scanRefused,
 	} {
 		m.problems.WithLabelValues(string(p)) // Start at zero, so that alerts see the first increment.
 	}

@@ -8,6 +8,7 @@ import (
 	"path"
 
 	"kith/actors/entity"
+	"kith/actors/limiter"
 	"kith/actors/pb"
 	"kith/internal/media"
 )
@@ -41,22 +42,17 @@ func (s *Service) Put(who entity.Caller, req *pb.BeginFileRequest, body io.Reade
 
 // reduce returns an image's medium thumbnail, or the cleaned image if it is too small to have one.
 func (s *Service) reduce(who entity.Caller, image []byte) ([]byte, error) {
-	owner, endTransfer, err := s.transfers.begin(who)
+	end, err := s.beginTransfer(limiter.PartyOf(who))
 	if err != nil {
 		return nil, err
 	}
-	defer endTransfer()
-	endTurn, err := owner.acquireCleaner(s.group.Context())
-	if err != nil {
-		return nil, err
-	}
-	defer endTurn()
-	if !s.transfers.chargeDelay(who, 0) {
+	defer end()
+	if !s.chargeDelay(who, 0) {
 		return nil, media.ErrBusy
 	}
 	var out bytes.Buffer
-	info, err := s.cleaner.Image(s.group.Context(), &out, bytes.NewReader(image), int64(len(image)))
-	s.transfers.chargeDelay(who, info.HeldUp)
+	info, err := s.cleaner.Image(s.mediaContext(who), &out, bytes.NewReader(image), int64(len(image)))
+	s.chargeDelay(who, info.HeldUp)
 	if err != nil {
 		return nil, err
 	}

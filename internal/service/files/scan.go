@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"kith/actors/entity"
+	"kith/actors/limiter"
 	"kith/actors/pb"
 	"kith/actors/tenancy"
 	"kith/internal/legal/processors"
@@ -16,6 +17,8 @@ import (
 const (
 	// maxScans limits concurrent requests to one tenant's scanner.
 	maxScans = 8
+	// maxWaitingScans limits the files that wait for one scanner. Further files are retried later.
+	maxWaitingScans = 1024
 	// scanTimeout limits one scan request. A scanner that needs longer should return an empty response,
 	// which is retried later.
 	scanTimeout = 10 * time.Second
@@ -26,7 +29,7 @@ type scanner struct {
 	Scanner
 	tenant string
 	number entity.Tenant
-	slots  chan struct{}
+	queue  *limiter.Queue
 	down   atomic.Bool
 }
 
@@ -34,7 +37,9 @@ func (s *Service) newScanner(t *tenancy.Tenant, old *scanner) *scanner {
 	if old != nil && old.Scanner == s.Scanner(t) {
 		return old
 	}
-	return &scanner{Scanner: s.Scanner(t), tenant: t.Name, number: t.Number, slots: make(chan struct{}, maxScans)}
+	var private *limiter.Limiter // Each tenant has its own scanner, so its queue is not one of the node's pools.
+	queue := private.NewQueue(limiter.Config{Capacity: maxWaitingScans}, maxScans)
+	return &scanner{Scanner: s.Scanner(t), tenant: t.Name, number: t.Number, queue: queue}
 }
 
 // scanRequest is the request body sent to a scanner, in the Standard Webhooks format.
@@ -65,11 +70,15 @@ func (s *Service) scan(e entity.JournalEntry) error {
 	if sc == nil {
 		return nil // The tenant has been removed.
 	}
-	sc.slots <- struct{}{}
+	release, err := sc.queue.Acquire(s.group.Context(), limiter.Party{Account: owner.Number})
+	if err != nil {
+		_, err = await[*pb.RecordScanResponse](s, s.callFor(e, "Files.RecordScan", &pb.RecordScanRequest{Ref: f.Ref, Undecided: true}))
+		return err
+	}
 	refused, err := s.verdict(sc, scanRequest{"file.scan", time.UnixMilli(f.At).UTC(), scanData{
 		Tenant: sc.tenant, UserID: owner.User, Ref: f.Ref, Name: f.Name, Mime: f.Mime, Bytes: f.Bytes, URL: s.link(owner, f.Ref),
 	}})
-	<-sc.slots
+	release()
 	judged := &pb.RecordScanRequest{Ref: f.Ref, Undecided: refused == nil, Refused: refused != nil && *refused}
 	switch wasDown := sc.down.Swap(err != nil); {
 	case s.group.Context().Err() != nil:

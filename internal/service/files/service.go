@@ -4,12 +4,13 @@
 //	upload     Begin ▶ Write … ▶ strip metadata ▶ store ▶ Files.Finish  (upload.go, finish.go)
 //	download   Files.Locate ▶ read, rechecking access twice a second    (download.go)
 //	consumers  delete discarded objects; call a tenant's scanner        (consumers.go, scan.go)
+//	disk       divide the disk among developers, tenants and accounts   (disk.go, disk_usage.go)
 //	check      compare the store with the rows                          (check.go, losses.go)
 //	convert    encrypt the objects that were stored as plaintext        (convert.go)
 //
 // An incomplete upload is a local file, and its row records the durable offset. Clients use tus
 // (http_upload.go), HTTP ranges (http_download.go), and links if they cannot send a token (http_link.go).
-// The attachments of encrypted chats take the same steps, with rows that have no owner (encrypted.go).
+// The attachments of encrypted chats take the same steps, with rows that name no chat (encrypted.go).
 package files
 
 import (
@@ -30,6 +31,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"kith/actors/entity"
+	"kith/actors/limiter"
 	"kith/actors/tenancy"
 	"kith/gateway/ratelimit"
 	"kith/internal/media"
@@ -53,11 +55,13 @@ type Deps struct {
 	MaxTransfers int
 	MemoryBytes  int64 // memory limit for media processing
 	Tenants      *tenancy.Registry
-	Scanner      func(*tenancy.Tenant) Scanner
-	Pool         *outbound.Pool // for scanner requests
-	Post         func(ctx context.Context, hook outbound.Webhook, id string, body []byte) ([]byte, error)
-	Log          *slog.Logger
-	Metrics      prometheus.Registerer
+	// StoredBytes returns the size of a tenant's objects on this node's disk. It is nil if they are in S3.
+	StoredBytes func(*tenancy.Tenant) uint64
+	Scanner     func(*tenancy.Tenant) Scanner
+	Pool        *outbound.Pool // for scanner requests
+	Post        func(ctx context.Context, hook outbound.Webhook, id string, body []byte) ([]byte, error)
+	Log         *slog.Logger
+	Metrics     prometheus.Registerer
 
 	UploadStallTimeout time.Duration // see Config
 	EncryptAtRest      bool          // whether new files get a key
@@ -66,13 +70,16 @@ type Deps struct {
 // Service handles the upload, storage and download of files.
 type Service struct {
 	Deps
-	opened     time.Time
-	cleaner    media.Cleaner
-	metrics    *metrics
-	transfers  transfers
-	locks      locks
-	losses     losses
-	deletionMu sync.RWMutex // write-locked by WithoutDeletions, read-locked by each deletion
+	opened        time.Time
+	cleaner       media.Cleaner
+	metrics       *metrics
+	transfers     *limiter.Pool
+	linkDownloads *limiter.Pool
+	delays        ratelimit.Buckets[ratelimit.User] // see delayRate
+	usage         diskUsage
+	locks         locks
+	losses        losses
+	deletionMu    sync.RWMutex // write-locked by WithoutDeletions, read-locked by each deletion
 
 	group    *workgroup.Group
 	node     Node // Serve sets node and link
@@ -98,7 +105,10 @@ func New(deps Deps) (*Service, error) {
 	s := &Service{Deps: deps, opened: time.Now(), metrics: m, group: workgroup.New(deps.Log)}
 	s.scanners = tenancy.NewSlot(s.newScanner)
 	s.cleaner.MemoryBytes, s.losses.objects = deps.MemoryBytes, map[string]loss{}
-	s.transfers = transfers{limit: deps.MaxTransfers, metrics: m, delays: ratelimit.NewBuckets[ratelimit.User](), of: map[ratelimit.User]*userTransfers{}}
+	s.cleaner.Limiter, s.delays = deps.Tenants.Limiter(), ratelimit.NewBuckets[ratelimit.User]()
+	s.cleaner.Init()
+	s.transfers, s.linkDownloads = newTransferPools(deps.Tenants.Limiter(), deps.MaxTransfers)
+	s.usage = diskUsage{counts: newDiskCounts(), writers: map[string]consumer{}, temps: map[*objects.Draft]consumer{}}
 	return s, nil
 }
 

@@ -7,13 +7,21 @@ import (
 	"os"
 	"path/filepath"
 
+	"kith/actors/entity"
 	"kith/storage/objects"
 )
 
-// CreateTemp returns a temporary file on the disk for uploads, if that has room for the given bytes. The file
-// has no name, so closing it deletes it, and so does a crash. Its key exists only in memory.
-func (s *Service) CreateTemp(bytes uint64) (*objects.Draft, error) {
+// CreateTemp returns a temporary file on the disk for uploads, if that has room for the given bytes and who is
+// within their share of it. The file has no name, so closing it deletes it, and so does a crash. Its key exists only in memory.
+func (s *Service) CreateTemp(who entity.Caller, bytes uint64) (*objects.Draft, error) {
 	if err := s.requireDiskSpace(bytes); err != nil {
+		return nil, err
+	}
+	c, err := s.consumerOf(who, 0, false)
+	if err != nil {
+		return nil, err
+	}
+	if err := s.requireShare(c, 0); err != nil {
 		return nil, err
 	}
 	f, err := objects.OpenDraft(filepath.Join(s.Dir, "temp-"+rand.Text()), s.newKey(), 0)
@@ -23,6 +31,7 @@ func (s *Service) CreateTemp(bytes uint64) (*objects.Draft, error) {
 	if err := os.Remove(f.Name()); err != nil {
 		return nil, errors.Join(err, f.Close())
 	}
+	s.usage.addTemp(c, f)
 	return f, nil
 }
 

@@ -7,10 +7,12 @@ import (
 	"hash"
 	"io"
 	"os"
+	"path/filepath"
 	"strings"
 	"time"
 
 	"kith/actors/entity"
+	"kith/actors/limiter"
 	"kith/actors/pb"
 	"kith/storage/keyfile"
 	"kith/storage/objects"
@@ -41,9 +43,9 @@ type Chunk struct {
 	Sum  []byte
 }
 
-// Begin creates an upload by calling Files.Begin. It returns ErrDiskFull if the disk is low on space.
+// Begin creates an upload by calling Files.Begin. It fails like requireShare if the disk is low on space.
 func (s *Service) Begin(who entity.Caller, req *pb.BeginFileRequest) (*pb.BeginFileResponse, error) {
-	if err := s.requireDiskSpace(0); err != nil {
+	if err := s.admit(who, req.Bytes); err != nil {
 		return nil, err
 	}
 	resp, err := call[*pb.BeginFileResponse](s, who, req)
@@ -76,7 +78,7 @@ func (s *Service) resume(who entity.Caller, record uploadRow) (Upload, error) {
 // appendChunk appends a chunk to an upload, and completes the upload after its last byte. Unless the chunk
 // has a checksum, bytes received before an error are kept.
 func (s *Service) appendChunk(who entity.Caller, record uploadRow, p Chunk) (Upload, error) {
-	owner, end, err := s.transfers.begin(who)
+	end, err := s.beginTransfer(limiter.PartyOf(who))
 	if err != nil {
 		return Upload{}, err
 	}
@@ -86,7 +88,7 @@ func (s *Service) appendChunk(who entity.Caller, record uploadRow, p Chunk) (Upl
 		return Upload{}, err
 	}
 	defer u.release()
-	switch u.owner = owner; {
+	switch {
 	case p.Offset != u.durable && !p.Retry:
 		err = errUploadOffsetMismatch.With(u.durable)
 	case u.durable < u.row.Length:
@@ -98,15 +100,16 @@ func (s *Service) appendChunk(who entity.Caller, record uploadRow, p Chunk) (Upl
 // upload is the state of an upload while a request holds its lock.
 type upload struct {
 	*Service
-	who     entity.Caller
-	owner   *userTransfers
-	record  uploadRow
-	name    string // object name
-	row     *pb.OwnFile
-	durable uint64
-	key     objects.Key
-	file    *objects.Draft
-	deleted bool // set by refuse
+	who      entity.Caller
+	uploader uint64   // see pb.UploadResponse.Account
+	payer    consumer // set by write
+	record   uploadRow
+	name     string // object name
+	row      *pb.OwnFile
+	durable  uint64
+	key      objects.Key
+	file     *objects.Draft
+	deleted  bool // set by refuse
 
 	preempted context.Context // canceled when another request wants the lock
 	release   func()
@@ -127,6 +130,7 @@ func (s *Service) lockUpload(who entity.Caller, record uploadRow) (*upload, erro
 		u.release()
 		return nil, err
 	}
+	u.uploader = found.Account
 	u.row, u.durable, u.key = found.File, found.File.Received, found.File.Key
 	if len(u.key) == 0 && u.durable == 0 && u.row.Promised == "" {
 		u.key = s.newKey() // The first progress report commits it, before anything depends on it.
@@ -148,11 +152,7 @@ func (u *upload) state() Upload {
 }
 
 func (u *upload) write(p Chunk) (err error) {
-	needed := u.row.Length - u.durable
-	if len(u.key) > 0 {
-		needed += u.row.Length // The object is a copy of the upload.
-	}
-	if err := u.requireDiskSpace(needed); err != nil {
+	if err := u.requireRoom(); err != nil {
 		return err
 	}
 	if u.durable < u.row.Received { // Reset the stored offset first, or new bytes could be mistaken for the lost ones.
@@ -185,6 +185,22 @@ func (u *upload) write(p Chunk) (err error) {
 	return err
 }
 
+// requireRoom checks that the rest of the upload fits the tenant's quota, the disk, and the uploader's share of the disk.
+func (u *upload) requireRoom() (err error) {
+	u.payer, err = u.consumerOf(u.who, u.uploader, true)
+	switch {
+	case err != nil && entity.Public(err).Code == entity.TooLarge:
+		return u.refuse(overLimit, err) // This brings the tenant back within its quota, so other uploads can finish.
+	case err != nil:
+		return err
+	}
+	rest := u.row.Length - u.durable
+	if err := u.requireShare(u.payer, rest); err != nil || len(u.key) == 0 {
+		return err
+	}
+	return u.requireDiskSpace(rest + u.row.Length) // The object is a copy of the upload.
+}
+
 // receive copies a chunk to the file and returns the new end offset.
 func (u *upload) receive(p Chunk) (end uint64, err error) {
 	buffer := buffers.Get().(*[bufferBytes]byte)
@@ -205,11 +221,12 @@ func (u *upload) receive(p Chunk) (end uint64, err error) {
 			return end, u.recordStoreResult(err)
 		}
 		end += uint64(n)
+		u.usage.addUpload(u.payer, filepath.Base(u.file.Name()), n)
 		u.metrics.received.Add(float64(n))
 		if ended != nil {
 			return end, u.bodyError(ended)
 		}
-		if err := u.requireDiskSpace(0); err != nil {
+		if err := u.requireShare(u.payer, 0); err != nil {
 			return end, err
 		}
 		if p.Hash == nil && end-u.durable >= checkpointBytes && end < u.row.Length {

@@ -443,7 +443,8 @@ type ListFilesResponse struct {
 	Files []*FileItem            `protobuf:"bytes,1,rep,name=files,proto3" json:"files,omitempty"`
 	// The cursor for the next page. Empty on the last page.
 	Cursor string `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`
-	// The storage in use, including thumbnails and unfinished uploads. Each file counts as at least 16 KiB.
+	// The storage in use, including thumbnails, unfinished uploads, the attachments of encrypted chats and the files
+	// of the caller's bots. Each file counts as at least 16 KiB.
 	UsedBytes     uint64 `protobuf:"varint,3,opt,name=used_bytes,json=usedBytes,proto3" json:"used_bytes,omitempty"`
 	QuotaBytes    uint64 `protobuf:"varint,4,opt,name=quota_bytes,json=quotaBytes,proto3" json:"quota_bytes,omitempty"`
 	MaxFileBytes  uint64 `protobuf:"varint,5,opt,name=max_file_bytes,json=maxFileBytes,proto3" json:"max_file_bytes,omitempty"`

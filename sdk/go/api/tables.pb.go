@@ -998,8 +998,9 @@ var FilesOpenable = Method[OpenableRequest, OpenableResponse]{MethodInfo{Name: "
 // EncryptedFilesBegin starts a resumable upload. Send the content with the tus protocol to /v1/encrypted-uploads/<id>.
 // Any signed-in user who knows the ID can then download it from /v1/encrypted-files/<id>.
 //
-// It fails with `file_too_large` above `max_file_bytes`, and with `encryption_disabled` if the tenant does
-// not allow end-to-end encryption. The size counts toward the caller's daily upload budget.
+// It fails with `file_too_large` above `max_file_bytes`, and with `file_quota_exceeded` above `file_quota_bytes`, and
+// with `encryption_disabled` if the tenant does not allow end-to-end encryption. The size counts toward the caller's
+// daily upload budget.
 //
 // HTTP only.
 var EncryptedFilesBegin = Method[BeginEncryptedFileRequest, BeginEncryptedFileResponse]{MethodInfo{Name: "EncryptedFiles.Begin", HTTPOnly: true}}

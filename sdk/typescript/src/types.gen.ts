@@ -986,8 +986,9 @@ export interface Methods {
    * Begin starts a resumable upload. Send the content with the tus protocol to /v1/encrypted-uploads/<id>.
    * Any signed-in user who knows the ID can then download it from /v1/encrypted-files/<id>.
    *
-   * It fails with `file_too_large` above `max_file_bytes`, and with `encryption_disabled` if the tenant does
-   * not allow end-to-end encryption. The size counts toward the caller's daily upload budget.
+   * It fails with `file_too_large` above `max_file_bytes`, and with `file_quota_exceeded` above `file_quota_bytes`, and
+   * with `encryption_disabled` if the tenant does not allow end-to-end encryption. The size counts toward the caller's
+   * daily upload budget.
    */
   'EncryptedFiles.Begin': [BeginEncryptedFileRequest, BeginEncryptedFileResponse];
   /** Delete deletes a file or cancels its upload. Deleting a missing file has no effect. */
@@ -8878,7 +8879,10 @@ export interface ListFilesResponse {
   files?: FileItem[];
   /** The cursor for the next page. Empty on the last page. */
   cursor?: string;
-  /** The storage in use, including thumbnails and unfinished uploads. Each file counts as at least 16 KiB. */
+  /**
+   * The storage in use, including thumbnails, unfinished uploads, the attachments of encrypted chats and the files
+   * of the caller's bots. Each file counts as at least 16 KiB.
+   */
   used_bytes?: number;
   quota_bytes?: number;
   max_file_bytes?: number;

@@ -14,6 +14,7 @@ import { Conversation, Conversations, Live } from './conversations.tsx';
 import { DeadLetters, Mailbox, Webhooks } from './deliveries.tsx';
 import { Diagnostics } from './diagnostics.tsx';
 import { Encryption } from './encryption.tsx';
+import { Files } from './files.tsx';
 import { formatDuration, report, type Report } from './metrics.ts';
 import { Overview, span } from './overview.tsx';
 import { Overlays, confirmation } from './components.tsx';
@@ -44,6 +45,7 @@ const places: NavItem[] = [
   { path: 'mailbox', name: 'Mailbox', icon: 'at', All: Mailbox },
   { path: 'tenants', name: 'Tenants', icon: 'tribes', All: Tenants, One: Tenant, under: 'System' },
   { path: 'storage', name: 'Storage', icon: 'store', All: Storage },
+  { path: 'files', name: 'Files', icon: 'folder', All: Files },
   { path: 'cluster', name: 'Cluster', icon: 'globe', All: Cluster },
   { path: 'calls', name: 'Calls', icon: 'call', All: Calls },
   { path: 'backups', name: 'Backups', icon: 'box', All: Backups },

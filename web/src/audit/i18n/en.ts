@@ -64,6 +64,7 @@ export const en = {
     'user.view': 'Viewed account details',
     'user.token': 'Issued a sign-in token',
     'user.export': 'Exported account data',
+    'files.remove': 'Removed files',
     'user.erase': 'Erased an account',
     'user.mark': 'Changed an account badge',
     'user.sign_out': 'Signed out devices',

@@ -64,6 +64,7 @@ export const zh: Strings = {
     'user.view': '查看了账号详情',
     'user.token': '签发了登录令牌',
     'user.export': '导出了账号数据',
+    'files.remove': '删除了文件',
     'user.erase': '注销了账号',
     'user.mark': '更改了账号标记',
     'user.sign_out': '退出了设备登录',

@@ -1301,11 +1301,11 @@ public final class Api {
     }
   }
 
-  /** EncryptedFiles stores the attachments of encrypted chats for `encrypted_file_ttl`. The server does not record who uploaded or downloaded a file, or which chat it belongs to. */
+  /** EncryptedFiles stores the attachments of encrypted chats for `encrypted_file_ttl`. A file counts toward its uploader's storage, and is deleted with their account. The server does not record who downloaded a file, or which chat it belongs to. */
   public static final class EncryptedFiles {
     private EncryptedFiles() {}
 
-    /** EncryptedFiles.Begin starts a resumable upload. Send the content with the tus protocol to /v1/encrypted-uploads/&lt;id&gt;. Any signed-in user who knows the ID can then download it from /v1/encrypted-files/&lt;id&gt;. <p>It fails with `file_too_large` above `max_file_bytes`, and with `encryption_disabled` if the tenant does not allow end-to-end encryption. The size counts toward the caller's daily upload budget. <p>HTTP only. */
+    /** EncryptedFiles.Begin starts a resumable upload. Send the content with the tus protocol to /v1/encrypted-uploads/&lt;id&gt;. Any signed-in user who knows the ID can then download it from /v1/encrypted-files/&lt;id&gt;. <p>It fails with `file_too_large` above `max_file_bytes`, and with `file_quota_exceeded` above `file_quota_bytes`, and with `encryption_disabled` if the tenant does not allow end-to-end encryption. The size counts toward the caller's daily upload budget. <p>HTTP only. */
     public static Method<BeginEncryptedFileRequest, BeginEncryptedFileResponse> begin() {
       return new Method<>("EncryptedFiles.Begin", BeginEncryptedFileRequest.getDefaultInstance(), BeginEncryptedFileResponse.getDefaultInstance(), Method.HTTPOnly, 0, 0);
     }

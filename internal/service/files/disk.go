@@ -1,0 +1,129 @@
+package files
+
+import (
+	"errors"
+	"fmt"
+	"syscall"
+
+	"kith/actors/entity"
+	feature "kith/actors/feature/files"
+	"kith/actors/limiter"
+	"kith/actors/pb"
+)
+
+// Quotas are fixed numbers, and their sum can exceed the disk. The disk is therefore also divided by the limiter's
+// rule, which needs no setting: the space for files is what they use plus what is free (decision 526).
+
+// lastPart makes the last 1/16 of the space for files a reserve for tenants that hold less than 1/16.
+const lastPart = 16
+
+// A consumer is an account that writes to the disk.
+type consumer struct {
+	party     limiter.Party
+	developer uint64 // 0 if the operator owns the tenant
+	isApp     bool   // the account holds the files of a whole app
+	quotaUsed int64  // the account's files and declared uploads; 0 with S3, where they are not on the disk
+}
+
+// consumerOf looks up the account that pays for who's uploads. If uploader is not 0, it pays instead.
+// It fails with a TooLarge error if checkTenant is set and the tenant is over its quota.
+func (s *Service) consumerOf(who entity.Caller, uploader uint64, checkTenant bool) (consumer, error) {
+	c := consumer{party: limiter.PartyOf(who), developer: s.Tenants.Developer(who.Tenant), isApp: who.IsApp()}
+	if uploader != 0 {
+		c.party.Account = uploader
+	}
+	used, err := call[*pb.FileUsageResponse](s, who, &pb.FileUsageRequest{Account: c.party.Account, CheckTenant: checkTenant})
+	if s.StoredBytes != nil {
+		c.quotaUsed = int64(used.GetBytes())
+	}
+	return c, err
+}
+
+// admit returns an error if who may not begin an upload of the given size, because of the disk.
+func (s *Service) admit(who entity.Caller, bytes uint64) error {
+	if err := s.requireDiskSpace(0); err != nil {
+		return err
+	}
+	c, err := s.consumerOf(who, 0, false)
+	if err != nil || s.checkDiskSpace(bytes) != nil { // An upload that exceeds the disk probably exceeds a limit with a better error.
+		return err
+	}
+	c.quotaUsed += int64(bytes)
+	return s.requireShare(c, bytes)
+}
+
+// requireShare returns ErrDiskFull if the disk has no room for more bytes, and feature.ErrShareExceeded if the room is
+// reserved for others than c.
+func (s *Service) requireShare(c consumer, more uint64) error {
+	room, err := s.DiskRoom()
+	if err == nil && (room == 0 || room < more) {
+		err = syscall.ENOSPC
+	}
+	if err != nil {
+		return s.recordStoreResult(err)
+	}
+	if !fits(c, s.heldBy(c), int64(room), int64(more)) {
+		return s.metrics.problem(overShare, feature.ErrShareExceeded.WithRetryAfter(feature.RetryAfter))
+	}
+	return nil
+}
+
+// fits reports whether c stays within its share of the disk after it writes more bytes.
+func fits(c consumer, held holdings, room, more int64) bool {
+	share := limiter.Share{Held: held.all + more, Room: room - more}
+	tenant := held.tenant + more
+	if c.developer != 0 {
+		share = share.Divide(held.developer+more, limiter.Half).Divide(tenant, limiter.ThreeQuarters)
+	} else if last := (share.Held + share.Room) / lastPart; held.tenant < held.all && tenant > last {
+		// A tenant of the operator is often the only busy one, so it gets nearly the whole disk.
+		share.Room = max(0, share.Room-last)
+	}
+	// quotaUsed includes duplicates and data that has not arrived, so it can exceed what the tenant has on the disk.
+	account := min(max(c.quotaUsed, held.account+more), tenant)
+	switch {
+	case account <= feature.SmallAccountBytes:
+	case c.isApp:
+		share = share.Divide(account, limiter.Whole)
+	default:
+		share = share.Divide(account, limiter.Half)
+	}
+	return share.Room > 0
+}
+
+// requireDiskSpace returns ErrDiskFull if writing bytes would cut into the space reserved for messages.
+func (s *Service) requireDiskSpace(bytes uint64) error {
+	if err := s.checkDiskSpace(bytes); err != nil {
+		return s.recordStoreResult(err)
+	}
+	return nil
+}
+
+// DiskSpaceWarning returns an error while the disk has no room for a large photo.
+func (s *Service) DiskSpaceWarning() error {
+	const photoBytes = 16 << 20
+	if err := s.checkDiskSpace(photoBytes); err != nil {
+		return fmt.Errorf("uploads are being rejected because the disk for files is full or unavailable: %w", err)
+	}
+	return nil
+}
+
+// checkDiskSpace is like requireDiskSpace, but returns the raw error and records no metrics.
+func (s *Service) checkDiskSpace(bytes uint64) error {
+	room, err := s.DiskRoom()
+	if err == nil && (room == 0 || room < bytes) {
+		return syscall.ENOSPC
+	}
+	return err
+}
+
+// DiskRoom returns the free bytes that files can use.
+func (s *Service) DiskRoom() (uint64, error) {
+	var disk syscall.Statfs_t
+	if err := syscall.Statfs(s.Dir, &disk); err != nil {
+		return 0, err
+	}
+	free := disk.Bavail * uint64(disk.Bsize)
+	return free - min(free, s.KeepFree), nil
+}
+
+func isFull(err error) bool { return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) }

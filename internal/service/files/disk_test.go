@@ -1,0 +1,68 @@
+package files
+
+import (
+	"testing"
+
+	"kith/actors/entity"
+	"kith/actors/limiter"
+)
+
+const mib = 1 << 20
+
+// fakeDisk applies fits to a disk with the given room.
+type fakeDisk struct {
+	diskCounts
+	room int64
+}
+
+func (d *fakeDisk) write(c consumer, bytes int64) bool {
+	held := holdings{d.all, d.developers[c.developer], d.tenants[c.party.Tenant], d.accounts[c.party]}
+	if bytes > d.room || !fits(c, held, d.room, bytes) {
+		return false
+	}
+	d.add(c, bytes)
+	d.room -= bytes
+	return true
+}
+
+func accountOf(developer uint64, tenant entity.Tenant, number uint64) consumer {
+	return consumer{party: limiter.Party{Tenant: tenant, Account: number}, developer: developer}
+}
+
+func TestDisk_LargestConsumerIsRefusedFirst(t *testing.T) {
+	const diskBytes = 4096 * mib
+	for _, c := range []struct {
+		name      string
+		developer uint64
+		tenants   []entity.Tenant
+		accounts  uint64 // in each tenant
+		maxBytes  int64  // that they can take together
+		victim    consumer
+	}{
+		{"one account", 0, []entity.Tenant{1}, 1, diskBytes * 3 / 8, accountOf(0, 1, 1)},
+		{"25 accounts", 0, []entity.Tenant{1}, 25, diskBytes * 7 / 8, accountOf(0, 1, 1)},
+		{"another tenant of the operator", 0, []entity.Tenant{2}, 1000, diskBytes * 15 / 16, accountOf(0, 1, 1)},
+		{"five apps, against the operator", 7, []entity.Tenant{11, 12, 13, 14, 15}, 100, diskBytes * 3 / 8, accountOf(0, 1, 1)},
+		{"five apps, against a developer", 7, []entity.Tenant{11, 12, 13, 14, 15}, 100, diskBytes * 3 / 8, accountOf(8, 21, 1)},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			d := &fakeDisk{newDiskCounts(), diskBytes}
+			d.write(c.victim, 1)
+			for _, tenant := range c.tenants {
+				for number := range c.accounts {
+					for size := int64(256 * mib); size >= mib/4; {
+						if !d.write(accountOf(c.developer, tenant, 100+number), size) {
+							size /= 2
+						}
+					}
+				}
+			}
+			if d.all > c.maxBytes {
+				t.Errorf("they took %d MiB, want at most %d", d.all/mib, c.maxBytes/mib)
+			}
+			if !d.write(c.victim, 5*mib) {
+				t.Errorf("a photo of another user is refused, with %d MiB free", d.room/mib)
+			}
+		})
+	}
+}

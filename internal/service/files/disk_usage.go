@@ -1,0 +1,145 @@
+package files
+
+import (
+	"maps"
+	"os"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/limiter"
+	"kith/storage/objects"
+)
+
+const (
+	// recountInterval is how long deleted files can still count toward a share of the disk.
+	recountInterval = time.Second
+	// recountPart lengthens the interval on a server with many tenants, so that counting takes 1/50 of the time.
+	recountPart = 50
+)
+
+// holdings are the bytes that files occupy on this node's disk, at each of a consumer's levels.
+type holdings struct {
+	all, developer, tenant int64
+	account                int64 // only its unfinished uploads and temporary files
+}
+
+// diskUsage counts the bytes on this node's disk. Writes are added at once. Deletions are noticed by the next recount.
+type diskUsage struct {
+	mu      sync.Mutex // guards the fields below
+	counts  diskCounts
+	next    time.Time                   // when to recount
+	writers map[string]consumer         // by the file name of an unfinished upload; empty after a restart
+	temps   map[*objects.Draft]consumer // closed files are removed by the next recount
+}
+
+type diskCounts struct {
+	all        int64
+	developers map[uint64]int64
+	tenants    map[entity.Tenant]int64
+	accounts   map[limiter.Party]int64
+}
+
+func newDiskCounts() diskCounts {
+	return diskCounts{developers: map[uint64]int64{}, tenants: map[entity.Tenant]int64{}, accounts: map[limiter.Party]int64{}}
+}
+
+func (d *diskCounts) add(c consumer, bytes int64) {
+	d.all += bytes
+	d.developers[c.developer] += bytes
+	d.tenants[c.party.Tenant] += bytes
+	d.accounts[c.party] += bytes
+}
+
+// addUpload records that c has written more bytes to the upload file with the given name.
+func (u *diskUsage) addUpload(c consumer, fileName string, bytes int) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	u.writers[fileName] = c
+	u.counts.add(c, int64(bytes))
+}
+
+// addTemp counts a temporary file from the next recount until it is closed.
+func (u *diskUsage) addTemp(c consumer, f *objects.Draft) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	u.temps[f] = c
+}
+
+// heldBy returns the holdings of c. If a recount is due, one caller runs it while the others use the old counts.
+func (s *Service) heldBy(c consumer) holdings {
+	u := &s.usage
+	if u.claimRecount() {
+		s.recount()
+	}
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	return holdings{u.counts.all, u.counts.developers[c.developer], u.counts.tenants[c.party.Tenant], u.counts.accounts[c.party]}
+}
+
+func (u *diskUsage) claimRecount() bool {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	now := time.Now()
+	if now.Before(u.next) {
+		return false
+	}
+	u.next = now.Add(time.Minute) // recount sets the real time when it ends.
+	return true
+}
+
+// recount adds up the tenants' objects, the files in the upload directory and the temporary files.
+func (s *Service) recount() {
+	began, counts, u := time.Now(), newDiskCounts(), &s.usage
+	tenantOf := func(t entity.Tenant) consumer {
+		return consumer{party: limiter.Party{Tenant: t}, developer: s.Tenants.Developer(t)}
+	}
+	if s.StoredBytes != nil {
+		for _, t := range s.Tenants.All() {
+			counts.add(tenantOf(t.Number), int64(s.StoredBytes(t)))
+		}
+	}
+	u.mu.Lock()
+	writers, temps := maps.Clone(u.writers), maps.Clone(u.temps)
+	u.mu.Unlock()
+	for name, bytes := range s.uploadSizes() {
+		c, ok := writers[name]
+		if !ok {
+			digits, _, _ := strings.Cut(name, "-")
+			number, _ := strconv.ParseUint(digits, 10, 32) // The name matches uploadFile.
+			c = tenantOf(entity.Tenant(number))
+		}
+		counts.add(c, bytes)
+		delete(writers, name)
+	}
+	for f, c := range temps {
+		if info, err := f.StatOnDisk(); err == nil {
+			counts.add(c, info.Size())
+			delete(temps, f)
+		}
+	}
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	for name := range writers {
+		delete(u.writers, name)
+	}
+	for f := range temps {
+		delete(u.temps, f)
+	}
+	u.counts, u.next = counts, time.Now().Add(max(recountInterval, recountPart*time.Since(began)))
+}
+
+// uploadSizes returns the size of each unfinished upload's files, by the name of its main file.
+func (s *Service) uploadSizes() map[string]int64 {
+	sizes := map[string]int64{}
+	all, _ := os.ReadDir(s.Dir) // If the directory cannot be read, uploads fail anyway.
+	for _, e := range all {
+		info, err := e.Info()
+		if name := uploadFile.FindString(e.Name()); name != "" && err == nil {
+			sizes[name] += info.Size()
+		}
+	}
+	return sizes
+}

@@ -1,0 +1,128 @@
+// The files page: the largest consumers of file storage.
+
+import { apiRequest, noPolling, tenant, useQuery } from './api.ts';
+import { formatBytes, formatDay, formatNumber } from './metrics.ts';
+import { Card, confirmation, Page, PropertyList, showToast, Table, UserLink } from './components.tsx';
+
+/** Sizes are in bytes, and each list starts with its largest item. */
+interface FileUsage {
+  free_bytes: number;
+  tenants: { name: string; bytes: number }[];
+  accounts: { id: string; bytes: number; bot_bytes: number }[];
+  encrypted_bytes: number;
+  encrypted: { id: string; bytes: number; expires: string }[];
+}
+
+const kept = 'Messages, profile photos and the evidence of reports are kept. This can’t be undone.';
+const mebibyte = 1 << 20;
+
+/** Files does not poll, because each request scans the tenant's accounts and is audited. */
+export function Files() {
+  const asked = useQuery<FileUsage>('files/usage', { tenant: tenant.value }, noPolling);
+  const remove = (which: object) =>
+    void apiRequest<{ files: number; bytes: number }>('files/remove', { tenant: tenant.value, ...which })
+      .then(
+        (removed) => showToast(`Files removed: ${formatNumber(removed.files)} (${formatBytes(removed.bytes)}).`),
+        (error: Error) => showToast(error.message),
+      )
+      .then(asked.again);
+  const removeButton = (title: string, says: string, which: object) => (
+    <button
+      class="button little bad"
+      onClick={() => {
+        confirmation.value = { title, says, button: 'Remove', does: () => remove(which) };
+      }}
+    >
+      Remove
+    </button>
+  );
+  const freeSpaceButton = (order: 'oldest' | 'largest') => (
+    <button
+      class="button little bad"
+      onClick={() => {
+        confirmation.value = {
+          title: `Remove the ${order} encrypted files?`,
+          says: 'Recipients who haven’t saved these files lose them. This can’t be undone.',
+          field: 'Space to free, in MiB',
+          button: 'Remove',
+          does: (size) => {
+            if (Number(size) > 0) remove({ encrypted: order, bytes: Math.ceil(Number(size) * mebibyte) });
+            else showToast('Enter a number, such as 500.');
+          },
+        };
+      }}
+    >
+      Remove {order}
+    </button>
+  );
+  return (
+    <Page
+      title="Files"
+      says="The largest consumers of file storage. Sizes include unfinished uploads and encrypted files. Removals are recorded in the audit log."
+      asked={asked}
+    >
+      {({ free_bytes, tenants, accounts, encrypted_bytes, encrypted }) => (
+        <>
+          <PropertyList
+            all={{
+              'Free for files': formatBytes(free_bytes),
+              [`Encrypted files in ${tenant.value}`]: formatBytes(encrypted_bytes),
+            }}
+          />
+          <Card title="Largest tenants">
+            <Table
+              of="Largest tenants"
+              rows={tenants.filter((t) => t.bytes > 0)}
+              none={['box', 'No files yet.']}
+              columns={[
+                ['Tenant', (t) => <a href={`?${t.name}#/files`}>{t.name}</a>],
+                ['Size', (t) => formatBytes(t.bytes), 'num'],
+                ['', (t) => removeButton(`Remove all files of ${t.name}?`, kept, { tenant: t.name, all: true })],
+              ]}
+            />
+          </Card>
+          <Card title={`Largest accounts in ${tenant.value}`}>
+            <Table
+              of="Largest accounts"
+              rows={accounts}
+              none={['box', 'No files yet.']}
+              columns={[
+                ['User', (a) => <UserLink id={a.id} />],
+                ['Size', (a) => formatBytes(a.bytes), 'num'],
+                ['In bots', (a) => (a.bot_bytes ? formatBytes(a.bot_bytes) : '–'), 'num'],
+                [
+                  '',
+                  (a) =>
+                    removeButton(
+                      `Remove all files of ${a.id}?`,
+                      `This includes their bots’ files, stickers and encrypted backups. ${kept}`,
+                      { user: a.id },
+                    ),
+                ],
+              ]}
+            />
+          </Card>
+          <Card title={`Largest encrypted files in ${tenant.value}`}>
+            <Table
+              of="Largest encrypted files"
+              rows={encrypted}
+              none={['box', 'No encrypted files.']}
+              columns={[
+                ['ID', (f) => <code title={f.id}>{f.id.slice(0, 8)}…</code>],
+                ['Size', (f) => formatBytes(f.bytes), 'num'],
+                ['Expires', (f) => formatDay(f.expires), 'num'],
+                ['', (f) => removeButton('Remove this file?', 'This can’t be undone.', { encrypted_id: f.id })],
+              ]}
+            />
+          </Card>
+          {encrypted.length > 0 && (
+            <div class="asks">
+              {freeSpaceButton('oldest')}
+              {freeSpaceButton('largest')}
+            </div>
+          )}
+        </>
+      )}
+    </Page>
+  );
+}
