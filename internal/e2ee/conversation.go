@@ -22,6 +22,9 @@ type Conversation struct {
 	peer   string // the other user of a direct conversation
 	left   bool
 
+	members    []string // the users that the device encrypts for, sorted
+	newMembers []string // the users added to members since AcknowledgeMembers
+
 	records map[uint64]*record // by seq
 	missing map[uint64]*record // the records that wait for a key or a repair
 	inbound map[inboundID]inboundSession
@@ -72,6 +75,42 @@ func (d *Device) Conversations() []*Conversation {
 
 // ID returns the conversation's ID in the API.
 func (c *Conversation) ID() uint64 { return c.id }
+
+// Peer returns the other user of a direct conversation, or "" for a group. Once set, it never changes.
+func (c *Conversation) Peer() string { return c.peer }
+
+// Members returns the users that the device last encrypted for, including its own, in sorted order. Show them
+// instead of the result of Groups.Members, from which a dishonest server could omit a reader.
+func (c *Conversation) Members() []string { return slices.Clone(c.members) }
+
+// NewMembers returns the other users who gained access to a group since AcknowledgeMembers, even if they have
+// lost it again. A user is listed before they are sent a key.
+func (c *Conversation) NewMembers() []string { return slices.Clone(c.newMembers) }
+
+// AcknowledgeMembers empties NewMembers. Call it once the user has seen them.
+func (c *Conversation) AcknowledgeMembers() { c.newMembers = nil }
+
+const (
+	// maxMembers is the protocol's limit on a group. A longer roster could not be checked by the user.
+	maxMembers = 100
+	// maxNewMembers limits NewMembers. Beyond it, the oldest former members are dropped.
+	maxNewMembers = 2 * maxMembers
+)
+
+// setMembers adopts the users of a roster, and records the new ones.
+func (c *Conversation) setMembers(users []string) {
+	me := c.device.user
+	for _, user := range users {
+		if c.peer == "" && user != me && !slices.Contains(c.members, user) && !slices.Contains(c.newMembers, user) {
+			c.newMembers = append(c.newMembers, user)
+		}
+	}
+	c.members = slices.Compact(slices.Sorted(slices.Values(append([]string{me}, users...))))
+	for len(c.newMembers) > maxNewMembers {
+		former := slices.IndexFunc(c.newMembers, func(user string) bool { return !slices.Contains(c.members, user) })
+		c.newMembers = slices.Delete(c.newMembers, former, former+1)
+	}
+}
 
 // Messages implements Chat. It includes the user's own messages once the server has stored them.
 func (c *Conversation) Messages() []Message {

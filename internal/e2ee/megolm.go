@@ -161,6 +161,7 @@ func (c *Conversation) prepareSession(ctx context.Context) (ready bool, err erro
 		c.roster = nil
 		return false, err
 	}
+	c.setMembers(c.roster.UserIds)
 	if s := c.outbound; s == nil || s.MessageIndex() >= maxSessionMessages || c.device.cfg.Now().Sub(s.created) >= maxSessionAge {
 		err = c.shareSession(ctx, devices)
 	}
@@ -170,6 +171,9 @@ func (c *Conversation) prepareSession(ctx context.Context) (ready bool, err erro
 // recipients returns the roster's devices, or the reason why nothing may be sent.
 func (c *Conversation) recipients() (devices []peerDevice, err error) {
 	d := c.device
+	if len(c.roster.UserIds) > maxMembers {
+		return nil, errors.New("the server lists more users than an encrypted group can have")
+	}
 	for _, user := range c.roster.UserIds {
 		if c.peer != "" && user != c.peer && user != d.user {
 			return nil, errors.New("the server lists a third user in a direct conversation")

@@ -165,6 +165,28 @@ func TestEncryption_RemovedMemberDecryptsNothingLater(t *testing.T) {
 	}
 }
 
+// The server lists an outsider in one roster, and nowhere else.
+func TestEncryption_HiddenReaderIsReported(t *testing.T) {
+	t.Parallel()
+	s := startServer(t, t.TempDir())
+	ann, bob := s.openDevice(t, "ann", "phone", e2ee.Config{}), s.openDevice(t, "bob", "phone", e2ee.Config{})
+	s.openDevice(t, "eve", "phone", e2ee.Config{})
+	chat := ann.Conversation(s.createEncryptedGroup(ann, bob))
+	tamper(ann, "Encryption.Roster", func(roster *pb.RosterResponse) { roster.UserIds = append(roster.UserIds, "eve") })
+	ann.send(chat, "hello")
+	if got, want := chat.Members(), []string{"ann", "bob", "eve"}; !slices.Equal(got, want) {
+		t.Errorf("Members = %q, want %q", got, want)
+	}
+	if got := chat.NewMembers(); !slices.Contains(got, "eve") {
+		t.Errorf("NewMembers = %q, want eve among them", got)
+	}
+	chat.AcknowledgeMembers()
+	ann.send(chat, "again")
+	if got := chat.NewMembers(); len(got) > 0 {
+		t.Errorf("NewMembers = %q after AcknowledgeMembers, want none", got)
+	}
+}
+
 // The server makes a new member request the repair of a message from before they joined.
 func TestEncryption_RepairIsOnlyForTheRoster(t *testing.T) {
 	t.Parallel()
