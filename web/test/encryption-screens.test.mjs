@@ -21,7 +21,7 @@ import {
   showsLinkCode,
   twoUsers,
 } from './encryption-actions.mjs';
-import { engine, useEncryption } from './encryption-fixture.mjs';
+import { deviceIs, engine, useEncryption } from './encryption-fixture.mjs';
 import { until } from './fixture.mjs';
 import { sampleAudio, sampleImage, sampleVideo } from './samples.mjs';
 
@@ -219,6 +219,82 @@ browserTest(
     await button(sheet(bob), 'Mark as verified').click();
     await goes(phone, `#/c/${group}`);
     await phone.sees('after the reset');
+  },
+);
+
+/** hideFrom plays a server that omits a user from all replies and events except rosters, and gives them Bob's name. */
+function hideFrom(frame, user) {
+  if (/"Members?Joined"/.test(frame) && frame.includes('"push"') && frame.includes(user)) return '';
+  const isAbout = (item) => [item?.user_id, item?.by, item?.body?.user_id].includes(user);
+  return JSON.stringify(JSON.parse(frame), (key, value) => {
+    if (key === 'first_name' && value === 'Eve') return 'Bob';
+    if (key === 'members' && value === 3) return 2;
+    return ['members', 'items', 'events'].includes(key) && value.filter
+      ? value.filter((item) => !isAbout(item))
+      : value;
+  });
+}
+
+browserTest(
+  'encryption screens: a dishonest server can neither hide a reader nor turn encryption off',
+  async (fixture) => {
+    await useEncryption(fixture);
+    const [ann, bob, eve] = [await fixture.person('Ann'), await fixture.apiUser('Bob'), await fixture.person('Eve')];
+    const sent = [];
+    await ann.context.routeWebSocket(/websocket/, (socket) => {
+      const server = socket.connectToServer();
+      socket.onMessage((frame) => {
+        sent.push(frame);
+        server.send(frame.includes('"name":"Plain"') ? frame.replace('"encrypted":true', '"encrypted":false') : frame);
+      });
+      server.onMessage((frames) => {
+        const shown = frames.split('\n').flatMap((frame) => (frame && hideFrom(frame, eve.id)) || []);
+        if (shown.length) socket.send(shown.join('\n'));
+      });
+    });
+    await ann.page.reload();
+    for (const person of [ann, eve]) await deviceIs(person, 'ready');
+    await fillsGroupForm(ann, 'Board');
+    const group = await createsGroup(ann, bob);
+    const notice = ann.page.getByRole('status').filter({ hasText: 'access to your messages' });
+    await button(notice, 'OK').click();
+    await notice.waitFor({ state: 'detached' });
+
+    const { link } = await ann.call('Groups.CreateLink', { request_id: 'eve', conversation_id: group });
+    await eve.call('Groups.Join', { conversation_id: group, link: link.token });
+    await isOnRoster(eve, group);
+    await ann.writes('canary one');
+    await eve.row('canary one').waitFor();
+    await ann.page.reload();
+    await notice.getByText(`${eve.id} · Bob`).waitFor();
+    await ann.log.getByText('can read new messages').waitFor();
+    await isAccessible(ann);
+    await fixture.screenshot(ann, 'encrypted-new-member');
+    await ann.page.getByRole('link', { name: /3 members/ }).click();
+    await until(2, () => button(ann.page, /^Bob/).count());
+
+    await goes(ann, '#/');
+    await fillsGroupForm(ann, 'Plain');
+    await confirms(ann, 'Create');
+    const refusal = ann.page.getByText('the server isn’t encrypting it');
+    await refusal.waitFor();
+    await ann.page.reload();
+    await refusal.waitFor();
+    assert.equal(await ann.field.count(), 0);
+    await fixture.screenshot(ann, 'encryption-refused');
+    assert.doesNotMatch(sent.join(), /canary/);
+
+    await button(ann.page, 'Use without encryption').click();
+    await confirms(ann, 'Use without encryption');
+    await ann.writes('in the open');
+    await until(true, () => sent.join().includes('in the open'));
+    assert.equal(
+      await ann.page
+        .locator('header')
+        .getByRole('img', { name: /ncrypted/ })
+        .count(),
+      0,
+    );
   },
 );
 

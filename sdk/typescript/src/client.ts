@@ -40,6 +40,9 @@ const typingInterval = 3000;
 /** The disconnect code for a user who must first meet a requirement, such as accepting the terms. */
 const codeRestricted = 4503;
 
+/** The storage keys that record which chats must be encrypted start with this. */
+const pinPrefix = 'encrypted:';
+
 /** The reasons of a failed refresh that erase the user's data. See "Signing out" in docs/sdks.md. */
 const revokedReasons = ['device_signed_out', 'own_account_deleted', 'refresh_token_reused'];
 
@@ -119,7 +122,7 @@ export class KithClient {
   readonly #push: ReturnType<typeof createPush>;
   readonly #plugins: PluginHandle[] = [];
   readonly #ended = signal<'signed_out' | 'closed' | undefined>(undefined);
-  readonly #encryptedChats = new Set<number>();
+  readonly #pins = new Set<string>();
   readonly #typingIn = new Set<number>();
   #owner?: Owner;
   #token?: string;
@@ -344,12 +347,15 @@ export class KithClient {
           this.#endSession(error);
           return '';
         }),
-      encrypted: {
-        has: (id = 0) => id < 0 || this.#encryptedChats.has(id),
-        add: (id) => {
-          if (this.core.encrypted.has(id)) return;
-          this.#encryptedChats.add(id);
-          this.#storage.write([[`encrypted:${id}`, true]]).catch(this.#report);
+      pins: {
+        has: (key) => this.#pins.has(key),
+        add: (keys) => {
+          for (const key of keys) this.#pins.add(key);
+          this.#storage.write(keys.map((key) => [pinPrefix + key, true])).catch(this.#report);
+        },
+        delete: (key) => {
+          this.#pins.delete(key);
+          this.#storage.write([[pinPrefix + key, undefined]]).catch(this.#report);
         },
       },
     });
@@ -389,8 +395,7 @@ export class KithClient {
     const { store, sync, outbox } = this.core;
     this.#owner = owner;
     await this.#storage.select(owner);
-    for (const key of (await this.#storage.read('encrypted:')).keys())
-      this.#encryptedChats.add(Number(key.split(':')[1]));
+    for (const key of (await this.#storage.read(pinPrefix)).keys()) this.#pins.add(key.slice(pinPrefix.length));
     const items = await loadOutbox(this.core);
     await deleteOrphans(this.core);
     const cache = await this.#cache.load(() => this.#storage.hasLostData);

@@ -1,3 +1,4 @@
+import type { Pins, PinStorage } from './encrypted-pins.ts';
 import type { KithError, Problem } from './errors.ts';
 import type { Hooks } from './hooks.ts';
 import type { Method } from './methods.ts';
@@ -22,8 +23,8 @@ export interface CoreOptions {
   storage: Storage;
   /** Persists the result of `read` whenever its signals change. All changed keys must be written atomically. */
   autosave(key: string, read: () => unknown): void;
-  /** The chats that were ever encrypted. They stay so, whatever the server says later. */
-  encrypted: { has(id?: number): boolean; add(id: number): void };
+  /** Holds the record of which chats must be encrypted. */
+  pins: PinStorage;
   /** The device's time in Unix ms. */
   now(): number;
   /** The estimated server time in Unix ms. */
@@ -38,6 +39,8 @@ export interface CoreOptions {
 
 /** Context is shared by the parts of one core. */
 export interface Context extends CoreOptions {
+  /** The chats that must be encrypted. They stay so, whatever the server says later. */
+  encrypted: Pins;
   hooks: Hooks;
   timers: Timers;
   throttle: ReturnType<typeof createThrottle>;

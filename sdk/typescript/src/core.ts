@@ -3,6 +3,7 @@
 
 import { createConnection } from './connection.ts';
 import type { Context, CoreOptions } from './context.ts';
+import { createPins } from './encrypted-pins.ts';
 import { createOutboxQueue } from './outbox-queue.ts';
 import { createPeople } from './people.ts';
 import { createStore } from './store.ts';
@@ -12,6 +13,7 @@ import { createTimers } from './timers.ts';
 
 export { codeExpired, codeSignedOut } from './connection.ts';
 export type { CoreOptions } from './context.ts';
+export type { PinStorage } from './encrypted-pins.ts';
 export * from './outbox-item.ts';
 export type { OutboxPolicy } from './outbox-queue.ts';
 export type { Person } from './people.ts';
@@ -28,7 +30,8 @@ export type Core = ReturnType<typeof createCore>;
  */
 export function createCore(options: CoreOptions) {
   const timers = createTimers();
-  const ctx: Context = { ...options, timers, throttle: createThrottle(timers), hooks: {} };
+  const encrypted = createPins(options.pins);
+  const ctx: Context = { ...options, encrypted, timers, throttle: createThrottle(timers), hooks: {} };
   const connection = createConnection(ctx);
   const store = createStore(ctx);
   const people = createPeople(timers, connection.call);

@@ -1,7 +1,7 @@
 // Keeps plaintext out of encrypted chats, and shows placeholders in them if the encryption plugin is absent.
 
 import type { Core } from './core.ts';
-import { chatsOf, contentFree, staysOnDevice } from './encrypted-calls.ts';
+import { chatsOf, contentFree, createAndPin, staysOnDevice } from './encrypted-calls.ts';
 import { KithError } from './errors.ts';
 import type { Call, Method } from './methods.ts';
 import { isQuiet, withoutContent } from './store.ts';
@@ -17,6 +17,7 @@ const isKnown = ({ encrypted, store }: Core, chat: number) =>
 
 /** checkEncrypted reports whether a chat is encrypted. For a chat that has not synced yet, it asks the server. */
 export async function checkEncrypted(core: Core, chat: number): Promise<boolean> {
+  await core.hooks.encryptionLoading;
   if (!isKnown(core, chat))
     await core.connection.callServer('Encryption.Roster', { conversation_id: chat }).then(
       () => core.encrypted.add(chat),
@@ -43,6 +44,8 @@ export function guardEncryptedChats(core: Core, callServer: Call) {
   const { encrypted, hooks, store, sync } = core;
 
   hooks.route = (method, request) => {
+    if (hooks.encryptionLoading && (chatsOf(request).length || method === 'Directs.Open'))
+      return hooks.encryptionLoading.then(() => hooks.route!(method, request) ?? callServer(method, request as never));
     const unknown = chatsOf(request).filter((chat) => !isKnown(core, chat));
     if (!unknown.length || !mayHaveContent(method, request)) return hooks.routeEncrypted!(method, request);
     return Promise.all(unknown.map((chat) => checkEncrypted(core, chat))).then(
@@ -61,7 +64,7 @@ export function guardEncryptedChats(core: Core, callServer: Call) {
   }
 
   hooks.routeEncrypted = (method: Method, request) => {
-    if (!staysOnDevice(method, request, encrypted.has)) return undefined;
+    if (!staysOnDevice(method, request, encrypted.has)) return createAndPin(core, method, request);
     const isHistory = method === 'Messages.History' && chatsOf(request)[0]! > 0;
     return isHistory ? history(request as HistoryRequest) : Promise.reject(encryptionRequired());
   };

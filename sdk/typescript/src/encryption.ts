@@ -25,6 +25,7 @@ export type {
   DeviceState,
   Evidence,
   LocalMessage,
+  MemberNotice,
   Safety,
   SearchHit,
   SearchQuery,
@@ -52,6 +53,8 @@ export interface Encryption
       | 'safety'
       | 'setVerified'
       | 'acceptIdentity'
+      | 'acknowledgeMembers'
+      | 'allowUnencrypted'
       | 'startSecretChat'
       | 'closeSecretChat'
       | 'setTimer'
@@ -60,7 +63,7 @@ export interface Encryption
     > {
   /** A user's first device becomes `ready` by itself. Later ones are `locked` until they are linked. */
   readonly status: ReadonlySignal<DeviceState>;
-  /** The encrypted and secret chats by ID. `block` says why a chat's messages stay pending. */
+  /** The encrypted and secret chats by ID. They say who can read a chat, and why it cannot send. */
   readonly chats: ReadonlySignal<ReadonlyMap<number, ChatState>>;
   /** The status of other users' identities, by user ID. */
   readonly trust: ReadonlySignal<ReadonlyMap<string, Trust>>;
@@ -121,8 +124,15 @@ function attach(
   const name = prefix + encodeURIComponent(kith.deviceId);
   const closed = new AbortController();
   core.hooks.onEncryptedEvent = core.hooks.onMissedEvents = undefined; // Only the tab with the worker sets them.
+  let resolveLoading: () => void;
+  core.hooks.encryptionLoading = new Promise((resolve) => (resolveLoading = resolve));
+  function onLoaded() {
+    core.hooks.encryptionLoading = undefined;
+    resolveLoading();
+  }
   const invoke = connectEngine(core, state, {
     name,
+    onLoaded,
     worker: options.worker ?? startWorker,
     httpCall: (method, request) => kith.callServer(method, request),
     signal: closed.signal,
@@ -138,6 +148,7 @@ function attach(
   function close() {
     if (closed.signal.aborted) return;
     closed.abort();
+    onLoaded();
     onClose();
     state.deviceState.value = 'starting';
     state.chatStates.value = new Map();
@@ -154,6 +165,8 @@ const engineMethods = (engine: EngineApi) => ({
   safety: engine.safety,
   setVerified: engine.setVerified,
   acceptIdentity: engine.acceptIdentity,
+  acknowledgeMembers: engine.acknowledgeMembers,
+  allowUnencrypted: engine.allowUnencrypted,
   startSecretChat: engine.startSecretChat,
   closeSecretChat: engine.closeSecretChat,
   setTimer: engine.setTimer,

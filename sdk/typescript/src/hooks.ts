@@ -9,6 +9,8 @@ export interface Hooks {
   route?(method: Method, request: object): Promise<unknown> | undefined;
   /** Like `route`. KithClient calls it once it knows which of the request's chats are encrypted. */
   routeEncrypted?: Hooks['route'];
+  /** Set until the encryption engine has reported its chats. Requests that name a chat wait for it. */
+  encryptionLoading?: Promise<void>;
   /** Starts the uploads of outbox items with unfinished `parts`. It runs after each enqueue, retry and reconnect. */
   upload?(): void;
   /** Receives the server's events for an encrypted chat. They never change the chat's log directly. */

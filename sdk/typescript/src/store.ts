@@ -4,7 +4,7 @@ import { signal, type Signal } from '@preact/signals-core';
 import type { Context } from './context.ts';
 import { readTo, type Dialog } from './dialog.ts';
 import { empty, keepNewest, type Log } from './log.ts';
-import type { DialogItem, Draft, Event } from './types.ts';
+import type { DialogInfo, DialogItem, Draft, Event } from './types.ts';
 
 /** The number of messages persisted per conversation. */
 const maxStoredMessages = 50;
@@ -21,6 +21,7 @@ export type DetachedLog = Signal<Log | undefined>;
 /** LocalDialog holds the parts of a dialog that only the encryption engine knows. */
 export interface LocalDialog {
   peer?: string;
+  members?: string[];
   last?: Event;
   draft?: Draft;
   dialog?: DialogItem; // Set for a secret chat.
@@ -31,6 +32,12 @@ export const withoutContent = ({ seq, at, by }: Event) =>
   ({ type: 'MessageSent', seq, at, by, body: { content: { encrypted: {} } } }) as Event;
 
 export const isQuiet = (event?: Event) => event?.type === 'MessageSent' && event.body.content?.encrypted?.quiet;
+
+/** readersOf returns the fields that tell the user who can read an encrypted chat. */
+const readersOf = ({ peer, members }: LocalDialog, { info }: Dialog): DialogInfo =>
+  peer
+    ? { type: 'DIRECT', name: undefined, photo: undefined }
+    : { type: 'GROUP', members: members?.length ?? info?.members };
 
 export type Store = ReturnType<typeof createStore>;
 
@@ -103,18 +110,27 @@ export function createStore({ autosave, encrypted }: Context) {
     for (const observe of logObservers) observe(conversation);
   }
 
-  /** withLocal replaces an encrypted dialog's last message and draft. Without `local`, the result has no content. */
+  /**
+   * withLocal replaces an encrypted dialog's readers, last message and draft with the engine's. Without `local`, the
+   * result has no content.
+   */
   function withLocal(d: Dialog, local?: LocalDialog): Dialog {
-    if (d.info?.encrypted) encrypted.add(d.conversation_id!);
+    encrypted.observe(d, !dialogs.peek().has(d.conversation_id!));
     if (!encrypted.has(d.conversation_id)) return d;
     const last = d.state?.last;
     return {
       ...d,
-      peer: local?.peer ?? d.peer,
-      info: { ...d.info, encrypted: true },
+      ...(!d.info?.encrypted && { unconfirmed: true }),
+      peer: local ? local.peer : d.peer,
+      info: { ...d.info, ...(local && readersOf(local, d)), encrypted: true },
       settings: { ...d.settings, draft: local?.draft },
       state: { ...d.state, last: local?.last ?? (last && !isQuiet(last) ? withoutContent(last) : undefined) },
     };
+  }
+
+  /** applyPins updates the dialogs after a pin or a rule was added. */
+  function applyPins() {
+    dialogs.value = new Map([...dialogs.value].map(([id, d]) => [id, withLocal(d, localDialogs.get(id))]));
   }
 
   /** showLocalDialog shows the engine's state of a chat in the chat list. A secret chat without one is removed. */
@@ -144,6 +160,7 @@ export function createStore({ autosave, encrypted }: Context) {
     trim,
     dropConversation,
     withLocal,
+    applyPins,
     showLocalDialog,
   };
 }

@@ -5,6 +5,7 @@ import { batch, signal } from '@preact/signals-core';
 import type { Connection, Listener } from './connection.ts';
 import type { Context } from './context.ts';
 import * as dialog from './dialog.ts';
+import { isConversationId } from './encrypted-pins.ts';
 import type { KithError } from './errors.ts';
 import {
   applyEvent,
@@ -79,6 +80,14 @@ const settings: Record<string, 'hidden' | 'archived' | 'muted_until'> = {
 /** followsGap reports whether events are missing between `head` and `event`. */
 const followsGap = (event: Event, head: number) =>
   ((event.type === 'Hole' && event.body.from) || event.seq!) > head + 1;
+
+/** hasValidId rejects a dialog that would pose as a secret chat, or that could not be pinned as encrypted. */
+const hasValidId = (d?: dialog.Dialog) => isConversationId(d?.conversation_id);
+
+/** isAboutOtherMembers matches the events that only the encryption engine may report for its chats. */
+const isAboutOtherMembers = ({ type, body }: Event, me: string) =>
+  type === 'MembersJoined' ||
+  ((type === 'MemberJoined' || type === 'MemberLeft' || type === 'MemberRemoved') && body.user_id !== me);
 
 /** applyInRange is like applyEvent, but skips a message that is older than the cached range. */
 const applyInRange = (log: Log, event: Event) =>
@@ -220,7 +229,7 @@ export function createSync(ctx: Context, connection: Connection, store: Store, p
     updateDialog(conversation, (d) =>
       withLocal(dialog.applyEvent(d, counted, me.value), localDialogs.get(conversation)),
     );
-    if (!changesLog) emit(event, conversation);
+    if (!changesLog && !isAboutOtherMembers(event, me.value)) emit(event, conversation);
     if (syncTriggers.has(event.type)) scheduleSync();
   }
 
@@ -367,7 +376,9 @@ export function createSync(ctx: Context, connection: Connection, store: Store, p
     const page = await call('Dialogs.List', { pinned_first: true, people: true, limit: 30 });
     batch(() => {
       replacePeople(page.people);
-      const listed = (page.dialogs ?? []).map((d) => withLocal(d, localDialogs.get(d.conversation_id!)));
+      const listed = (page.dialogs ?? [])
+        .filter(hasValidId)
+        .map((d) => withLocal(d, localDialogs.get(d.conversation_id!)));
       dialogs.value = new Map([...secretChats(), ...listed.map((d) => [d.conversation_id!, d] as const)]);
     });
   }
@@ -380,6 +391,7 @@ export function createSync(ctx: Context, connection: Connection, store: Store, p
   }
 
   function applySynced({ dialog: item, left, reset, more, through = 0, events = [], hidden = [] }: SyncedDialog) {
+    if (!hasValidId(item)) return;
     const id = item!.conversation_id!;
     if (left) return dropConversation(id);
     for (const { method, request } of outbox.items.value) {

@@ -3,7 +3,7 @@
 import { KithError, type Problem } from '@kith/sdk';
 import { codeExpired, codeSignedOut, createCore, reasonExpired } from '@kith/sdk/core';
 import { language, t } from '../i18n/index.ts';
-import { isEncrypted, markEncrypted } from '../store/encrypted.ts';
+import { pins } from '../store/encrypted.ts';
 import { autosave, save } from '../store/persist.ts';
 import { serverNow } from '../store/time.ts';
 import { loadOutbox } from '../store/upgrade.ts';
@@ -17,7 +17,7 @@ export const core = createCore({
     write: async (changes) => void (await Promise.all(changes.map((change) => save(...change)))),
   },
   autosave,
-  encrypted: { has: isEncrypted, add: markEncrypted },
+  pins,
   now: () => Date.now(),
   serverNow,
   toError: toApiError,

@@ -8,16 +8,18 @@ import { toSettings } from '../route.ts';
 import type { Dialog } from '../store/dialog.ts';
 import { nameOf, person } from '../store/state.ts';
 import { Icon, type IconName } from '../ui/icons.tsx';
+import { confirm } from '../ui/sheet.tsx';
 import type { MessageStatus } from '@kith/sdk/encryption/engine/api';
 import { acceptIdentity, openSafetyNumber } from './safety.tsx';
-import { endSecretChat } from './secret.tsx';
-import { chatStates, deviceState, isSecret, trust } from './state.ts';
+import { endSecretChat, showError } from './secret.tsx';
+import { chatStates, deviceState, engine, isRefused, isSecret, trust } from './state.ts';
 import { strings } from './strings.ts';
 import { isKeyUnsaved } from './vault.ts';
 
 /** EncryptedIntro explains a chat that has no messages. */
 export function EncryptedIntro({ conversation }: { conversation: number }) {
   const secret = isSecret(conversation);
+  if (isRefused(conversation)) return null;
   return (
     <li class="encrypted-intro">
       <Icon name="lock" />
@@ -73,6 +75,7 @@ export function SendingNotice({ dialog: d }: { dialog: Dialog }) {
   const users = block && 'users' in block ? block.users : d.peer ? [d.peer] : [];
   const names = formatList(users.map((id) => nameOf(person(id))));
   const changed = users.find((id) => trust.value.get(id) === 'changed');
+  if (block?.reason === 'not_encrypted') return <NotEncrypted conversation={conversation} canAllow={block.canAllow} />;
   if (deviceState.value === 'unavailable') return <Notice icon="warn" text={strings.unsupported} />;
   if (deviceState.value === 'locked')
     return (
@@ -106,6 +109,59 @@ export function SendingNotice({ dialog: d }: { dialog: Dialog }) {
       </Notice>
     );
   return block ? <Notice icon="clock" text={strings.waits[block.reason](names)} /> : null;
+}
+
+function NotEncrypted({ conversation, canAllow }: { conversation: number; canAllow: boolean }) {
+  const allow = () => void engine.allowUnencrypted(conversation).catch(showError);
+  const ask = () => confirm(strings.allowUnencryptedAsk, strings.allowUnencryptedSays, strings.allowUnencrypted, allow);
+  return (
+    <Notice icon="warn" text={strings.notEncrypted}>
+      {canAllow && (
+        <button class="button" aria-haspopup="dialog" onClick={ask}>
+          {strings.allowUnencrypted}
+        </button>
+      )}
+    </Notice>
+  );
+}
+
+/** lettersOf reduces a user's name to what a reader would use to tell it from another. */
+const lettersOf = (user: string) =>
+  nameOf(person(user))
+    .normalize('NFKD')
+    .replace(/[^\p{L}\p{N}]|\p{Default_Ignorable_Code_Point}/gu, '')
+    .toLowerCase();
+
+/**
+ * NewMembers lists the users who have gained access to a group, until the user dismisses it. It is outside the
+ * history, which the server can flood or clear. The server also chooses names, so an ambiguous one comes with its ID.
+ */
+export function NewMembers({ conversation }: { conversation: number }) {
+  const { members = [], newMembers = [] } = chatStates.value.get(conversation) ?? {};
+  const everyone = [...new Set([...members, ...newMembers])].map(lettersOf);
+  const isAmbiguous = (user: string) =>
+    !lettersOf(user) || person(user).gone || everyone.filter((name) => name === lettersOf(user)).length > 1;
+  return (
+    <div class="side-note new-members small" role="status">
+      <div class="grow">
+        <p>
+          <Icon name="warn" small />
+          {strings.newMembers(newMembers.length)}
+        </p>
+        <ul tabIndex={0}>
+          {newMembers.toReversed().map((user) => (
+            <li key={user} class="cut">
+              {isAmbiguous(user) && <bdi class="soft">{user} · </bdi>}
+              <b dir="auto">{lettersOf(user) ? nameOf(person(user)) : strings.unnamed}</b>
+            </li>
+          ))}
+        </ul>
+      </div>
+      <button class="button" onClick={() => void engine.acknowledgeMembers(conversation, newMembers).catch(showError)}>
+        {strings.acknowledge}
+      </button>
+    </div>
+  );
 }
 
 const IdentityChanged = ({ user }: { user: string }) => (

@@ -7,11 +7,11 @@ import { httpCallServer } from '../api/http.ts';
 import { trustedScriptUrl } from '../api/script-url.ts';
 import { KithError } from '../api/socket.ts';
 import { t } from '../i18n/index.ts';
-import { engineName, erased, markEncrypted } from '../store/encrypted.ts';
+import { engineName, erased, pins } from '../store/encrypted.ts';
 import { errorText } from './errors.ts';
 import { state } from './state.ts';
 
-markEncrypted();
+pins.add([]); // The record's presence starts the engine at the next page load.
 
 export const invoke = connectEngine(core, state, {
   name: engineName(),

@@ -7,19 +7,23 @@ import { Icon } from '../ui/icons.tsx';
 import { RowLabel, Select } from '../ui/rows.tsx';
 import { openSafetyNumber } from './safety.tsx';
 import { confirmClearSecret, confirmEnd, setTimer, timerChoices, timerOf } from './secret.tsx';
-import { chatStates, isSecret, trust } from './state.ts';
+import { chatStates, isRefused, isSecret, trust } from './state.ts';
 import { strings } from './strings.ts';
 
 /** EncryptionNote says that a chat is encrypted, and which features it therefore lacks. */
-export const EncryptionNote = ({ dialog: d }: { dialog: Dialog }) => (
-  <li class="encryption-note">
-    <Icon name="lock" />
-    <RowLabel
-      name={isSecret(d.conversation_id) ? t.secretChat : strings.encryption}
-      hint={d.peer ? strings.unavailable : `${strings.unavailable} ${strings.verifyMembers}`}
-    />
-  </li>
-);
+export function EncryptionNote({ dialog: d }: { dialog: Dialog }) {
+  const refused = isRefused(d.conversation_id);
+  const limits = d.peer ? strings.unavailable : `${strings.unavailable} ${strings.verifyMembers}`;
+  return (
+    <li class="encryption-note">
+      <Icon name={refused ? 'warn' : 'lock'} />
+      <RowLabel
+        name={isSecret(d.conversation_id) ? t.secretChat : strings.encryption}
+        hint={refused ? strings.notEncrypted : limits}
+      />
+    </li>
+  );
+}
 
 export const SafetyNumberRow = ({ user }: { user: string }) => (
   <li>

@@ -6,7 +6,7 @@ import { isAssistant, isBot, type Dialog } from '../store/dialog.ts';
 import { isEncrypted } from '../store/encrypted.ts';
 import { dialogs, person } from '../store/state.ts';
 import { Icon } from '../ui/icons.tsx';
-import { deviceState, isSecret } from './state.ts';
+import { deviceState, isRefused, isSecret } from './state.ts';
 
 export const hasEncryptedChats = computed(() => [...dialogs.value.keys()].some(isEncrypted));
 
@@ -24,7 +24,7 @@ export const canStartSecretChat = (user?: string) =>
 
 /** Lock marks the title of an encrypted chat. A secret chat's lock is green, to tell it from the direct chat. */
 export function Lock({ dialog: { conversation_id } }: { dialog: Dialog }) {
-  if (!isEncrypted(conversation_id)) return null;
+  if (!isEncrypted(conversation_id) || isRefused(conversation_id)) return null;
   const [label, kind] = isSecret(conversation_id) ? [t.secretChat, 'lock secret'] : [t.encryptedChat, 'lock'];
   return (
     <span class={kind} role="img" aria-label={label} title={label}>

@@ -13,6 +13,16 @@ const texts: Record<string, { en: string; ru: string; zh: string }> = {
     ru: 'Зашифрованные чаты здесь недоступны.',
     zh: '此处无法使用加密聊天。',
   },
+  encryption_refused: {
+    en: 'Not sent, because the server isn’t encrypting this chat.',
+    ru: 'Не отправлено: сервер не шифрует этот чат.',
+    zh: '服务器未加密此聊天，因此未发送。',
+  },
+  chat_mismatch: {
+    en: 'The server returned a different chat than you asked for.',
+    ru: 'Сервер вернул не тот чат, который вы запросили.',
+    zh: '服务器返回的聊天与你请求的不一致。',
+  },
   device_locked: {
     en: 'Link this device to use encrypted chats.',
     ru: 'Привяжите это устройство, чтобы пользоваться зашифрованными чатами.',

@@ -9,6 +9,9 @@ export const { deviceState, encryptDirects, chatStates, trust } = state;
 
 export const isSecret = (conversation = 0) => conversation < 0;
 
+/** isRefused reports whether the server denies encrypting a chat that must be encrypted. */
+export const isRefused = (conversation = 0) => chatStates.value.get(conversation)?.block?.reason === 'not_encrypted';
+
 export async function invoke(method: string, args: unknown[]): Promise<unknown> {
   if (!isEncryptionSupported()) {
     const reason = 'encryption_unavailable';

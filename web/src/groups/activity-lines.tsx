@@ -11,11 +11,18 @@ const maxLines = 4;
 /** Maximum number of names in one line. */
 const maxNames = 5;
 
-export function ActivityLines({ items, channel }: { items: GroupActivity[]; channel: boolean }) {
+interface Props {
+  items: GroupActivity[];
+  channel: boolean;
+  /** In an encrypted group, changes of members come from this device, which does not know who made them. */
+  encrypted: boolean;
+}
+
+export function ActivityLines({ items, channel, encrypted }: Props) {
   const merged = mergeActivity(items);
   const lines = merged.map((line) => (
     <p key={line.seq} title={formatDateTime(line.at!)}>
-      {describe(line, channel)}
+      {describe(line, channel, encrypted)}
       {line.reading_bot_ids?.map((id) => (
         <span key={id}>
           <br />
@@ -42,7 +49,11 @@ export function ActivityLines({ items, channel }: { items: GroupActivity[]; chan
 /** isolate keeps a right-to-left name from reordering the sentence around it. */
 const isolate = (name: string) => `\u2068${name}\u2069`;
 
-function describe({ kind, by, users, others = 0, name = '' }: ActivityLine, channel: boolean): string {
+function describe(
+  { kind, by, users, others = 0, name = '' }: ActivityLine,
+  channel: boolean,
+  encrypted: boolean,
+): string {
   const text = strings.activity;
   const display = (id: string, you: string) => (id === me.value ? you : isolate(nameOf(person(id))));
   const list = (you: string) => {
@@ -60,8 +71,10 @@ function describe({ kind, by, users, others = 0, name = '' }: ActivityLine, chan
     case 'LEFT':
       return text.left(list(text.you), mine || users.length > 1);
     case 'MEMBERS_ADDED':
+      if (encrypted) return text.gainedAccess(list(text.you), users.length > 1);
       return text.added(actor, list(text.youAsObject), mine);
     case 'MEMBER_REMOVED':
+      if (encrypted) return text.lostAccess(list(text.you), users.length > 1);
       return text.removed(actor, list(text.youAsObject), mine);
     case 'BOT_PROMOTED':
       return text.botPromoted(actor, list(text.youAsObject), mine);

@@ -5,6 +5,7 @@ import { useEffect, useMemo } from 'preact/hooks';
 import { call, connected } from '../api/socket.ts';
 import { throttled } from '../api/throttle.ts';
 import type { GroupActivity } from '@kith/sdk/types';
+import { chatStates } from '../encryption/state.ts';
 import type { Dialog } from '../store/dialog.ts';
 import { perConversation } from '../store/per-conversation.ts';
 import { onEvent } from '../store/sync.ts';
@@ -73,5 +74,18 @@ export function useActivity(dialog: Dialog, after: number, before: number): Grou
       } else state.stale = true; // Retried after the next event, scroll or reconnect.
     }, cache);
   }, [state, wanted, after, before, checks.value]);
-  return cache.value.items.filter((item) => item.seq! > after && item.seq! < before);
+  return [...cache.value.items.filter((item) => item.kind), ...noticesOf(conversation)]
+    .filter((item) => item.seq! > after && item.seq! < before)
+    .sort((a, b) => a.seq! - b.seq!);
+}
+
+/** noticesOf returns the engine's changes of an encrypted group's members. Their seqs lie between the server's. */
+function noticesOf(conversation: number): GroupActivity[] {
+  const changes = (chatStates.value.get(conversation)?.notices ?? []).flatMap(({ at, after, added, removed }) => [
+    { at, seq: after, kind: 'MEMBER_REMOVED' as const, user_ids: removed },
+    { at, seq: after, kind: 'MEMBERS_ADDED' as const, user_ids: added },
+  ]);
+  return changes
+    .map((change, i) => ({ ...change, seq: change.seq + (i + 1) / (changes.length + 1) }))
+    .filter((change) => change.user_ids.length);
 }

@@ -7,6 +7,7 @@ import { distanceMetres } from '../ui/geo.ts';
 import { formatDistance } from '../map/distance.ts';
 import { tiles } from '../map/tiles.ts';
 import { PointMap } from '../map/view.tsx';
+import { isEncrypted } from '../store/encrypted.ts';
 import { Icon } from '../ui/icons.tsx';
 import { truncate } from '../messages/preview.ts';
 import { Select, Rows } from '../ui/rows.tsx';
@@ -32,6 +33,7 @@ export function LocationMessage({
   seq: number;
 }) {
   if (!location) return <LiveLocation conversation={conversation} seq={seq} />;
+  const hasMap = tiles.value && !isEncrypted(conversation); // Loading tiles would reveal the place.
   const name = truncate(location.name) || t.location;
   const map = { point: location, label: strings.mapOf(name), zoom: mapZoomFor(location) };
   const details = () => (
@@ -56,7 +58,7 @@ export function LocationMessage({
     ));
   return (
     <>
-      {tiles.value && (
+      {hasMap && (
         <div class="glimpse">
           <button aria-haspopup="dialog" aria-label={strings.enlargeMap} onClick={enlarge} />
           <PointMap {...map} still />

@@ -5,7 +5,7 @@ import { connected } from '../api/socket.ts';
 import { loadBotStart } from '../bots/entry.ts';
 import { callsEnabled, loadChatCalls } from '../calls/entry.ts';
 import { loadChatScreens, Lock } from '../encryption/entry.tsx';
-import { chatStates, deviceState, isSecret } from '../encryption/state.ts';
+import { chatStates, deviceState, isRefused, isSecret } from '../encryption/state.ts';
 import { isBot, isService, type Dialog } from '../store/dialog.ts';
 import { isEncrypted } from '../store/encrypted.ts';
 import { nameOf, person } from '../store/state.ts';
@@ -39,8 +39,9 @@ export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number 
   const seconds = useAutoDelete(conversation).value;
   const placed = useOnMap(d);
   const encrypted = isEncrypted(conversation);
-  const { timer, block } = chatStates.value.get(conversation) ?? {};
-  const unusable = encrypted && (['locked', 'unavailable'].includes(deviceState.value) || block?.reason === 'closed');
+  const { timer, block, newMembers } = chatStates.value.get(conversation) ?? {};
+  const hasEnded = block?.reason === 'closed' || isRefused(conversation);
+  const unusable = encrypted && (['locked', 'unavailable'].includes(deviceState.value) || hasEnded);
   useOnlineCount(d);
   useEffect(() => markUnread(d, false), []);
   return (
@@ -117,6 +118,7 @@ export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number 
       {!d.side && d.state?.request_pending && (
         <Lazy load={side} what="SentRequestNotice" props={{ left: d.state.request_messages_left ?? 0 }} quiet />
       )}
+      {newMembers?.length ? <Lazy load={loadChatScreens} what="NewMembers" props={{ conversation }} /> : null}
       {encrypted && d.side !== 'CLOSED' && (
         <Lazy load={loadChatScreens} what="SendingNotice" props={{ dialog: d }} quiet />
       )}

@@ -7,6 +7,7 @@ import { botUsername, isBot, moderates, type Dialog } from '../store/dialog.ts';
 import { perConversation } from '../store/per-conversation.ts';
 import { dialog, knownPeople, me, nameOf, person, replacePeople, type Person } from '../store/state.ts';
 import { PersonAvatar } from '../ui/avatar.tsx';
+import { isEncrypted } from '../store/encrypted.ts';
 import { Icon } from '../ui/icons.tsx';
 import { t } from '../i18n/index.ts';
 import { foldName, wordsOf } from '../i18n/search.ts';
@@ -15,7 +16,9 @@ import { mentionQuery, insertMention, type RichText } from './entities.ts';
 /** Maximum number of members to load for autocomplete. Larger groups load a few, and are searched. */
 const most = 500;
 const few = 20;
-export const isSearched = (conversation: number) => (dialog(conversation)?.info?.members ?? 0) > most;
+/** A search would reveal a word of an encrypted message to the server. */
+export const isSearched = (conversation: number) =>
+  !isEncrypted(conversation) && (dialog(conversation)?.info?.members ?? 0) > most;
 const members = perConversation<readonly string[]>([]);
 
 /** loadMembers returns the IDs of a group's members, or only the first few in a large group. */

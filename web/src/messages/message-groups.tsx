@@ -66,7 +66,7 @@ export function MessageGroups({ dialog, rows, activity = [], unsent, fresh }: Pr
   const showActivity = (before: number) => {
     while (changedBefore(before)) {
       const { at = 0, seq = 0 } = changes[0]!;
-      const props = { items: [changes.shift()!], channel: hasPosts(d) };
+      const props = { items: [changes.shift()!], channel: hasPosts(d), encrypted: isEncrypted(d.conversation_id) };
       while (changedBefore(before) && sameDay(at, changes[0]!.at!)) props.items.push(changes.shift()!);
       showDay(at, seq);
       out.push(

@@ -2,6 +2,7 @@
 // the server's events, and they are not cached with the other state.
 
 import { session } from '../api/session.ts';
+import type { PinStorage } from '@kith/sdk/core';
 import { eraseStores } from '@kith/sdk/encryption/state';
 import { beforeErase, storageKey } from './persist.ts';
 
@@ -13,26 +14,26 @@ let name = '';
 /** engineName names the engine's database, lock and channel. */
 export const engineName = () => (name ||= `${storageKey()}/encryption/${session()?.device}`);
 
-/** The conversations that were ever encrypted. They stay so, whatever the server says later. */
-const known = new Set<number>();
+/** The SDK's record of which chats must be encrypted. All tabs share it. */
+const known = new Set<string>();
 const knownKey = () => `${storageKey()}/encrypted`;
 
-/** hasEngineStore loads the known conversations, and reports whether this browser has run the engine. */
+/** hasEngineStore loads the record, and reports whether this browser has used encryption. */
 export function hasEngineStore(): boolean {
   try {
     const stored = localStorage.getItem(knownKey());
-    for (const id of JSON.parse(stored ?? '[]')) known.add(id);
+    for (const key of JSON.parse(stored ?? '[]')) known.add(String(key));
     return Boolean(stored);
   } catch {
     return false;
   }
 }
 
-/** markEncrypted records that the engine is in use, and optionally that a conversation is encrypted. */
-export function markEncrypted(id = 0) {
-  if (known.has(id) || erased.signal.aborted) return;
+function change(added: string[], deleted = '') {
+  if (erased.signal.aborted) return;
   hasEngineStore(); // Keeps what other tabs have added.
-  known.add(id);
+  for (const key of added) known.add(key);
+  known.delete(deleted);
   try {
     localStorage.setItem(knownKey(), JSON.stringify([...known]));
   } catch {
@@ -40,7 +41,16 @@ export function markEncrypted(id = 0) {
   }
 }
 
-export const isEncrypted = (id = 0) => id < 0 || (id > 0 && known.has(id));
+export const pins: PinStorage = { has: (key) => known.has(key), add: change, delete: (key) => change([], key) };
+
+// A chat's pin is removed only by the engine, so that two tabs that write at once cannot lose one.
+globalThis.addEventListener?.('storage', ({ key }) => {
+  if (key !== knownKey()) return;
+  for (const pin of known) if (pin.startsWith('group:')) known.delete(pin);
+  hasEngineStore();
+});
+
+export const isEncrypted = (id = 0) => id < 0 || (id > 0 && known.has(String(id)));
 
 beforeErase.add(async () => {
   erased.abort();

@@ -1,15 +1,17 @@
 // Connects a tab to the encryption engine, and copies the engine's state into the tab's.
 
-import { batch, computed, effect } from '@preact/signals-core';
+import { batch, computed, effect, signal as createSignal, type Signal } from '@preact/signals-core';
 import type { Core } from '../core.ts';
 import type { KithError } from '../errors.ts';
+import { laneOf } from '../outbox-item.ts';
 import { randomId } from '../token.ts';
-import type { Update } from './engine/api.ts';
+import type { ExpectedChat, Update } from './engine/api.ts';
 import { host, type HostOptions } from './host.ts';
 import type { Broadcast, Failure, Invocation, Result } from './messages.ts';
 import type { Invoke, State } from './state.ts';
 
 const closed: Failure = { code: 'offline' };
+const refused: Failure = { code: 'denied', reason: 'encryption_refused' };
 
 /**
  * connectEngine connects until `options.signal` aborts. If the tab that runs the engine closes, unanswered calls are
@@ -18,7 +20,7 @@ const closed: Failure = { code: 'offline' };
 export function connectEngine(
   core: Core,
   state: State,
-  options: HostOptions & { toError(failure: Failure): KithError },
+  options: HostOptions & { toError(failure: Failure): KithError; onLoaded?(): void },
 ): Invoke {
   const { name, signal, toError } = options;
   const channel = new BroadcastChannel(name);
@@ -35,13 +37,22 @@ export function connectEngine(
       });
     });
 
+  const loaded = createSignal(false);
   const load = () =>
     invoke('snapshot', [])
-      .then((update) => replace(core, state, update as Update))
+      .then((update) => {
+        replace(core, state, update as Update);
+        loaded.value = true;
+        options.onLoaded?.();
+      })
       .catch(() => {}); // A restart follows a failure.
 
   channel.onmessage = ({ data }: MessageEvent<Broadcast>) => {
-    if (data.type === 'update') apply(core, state, data.update);
+    if (data.type === 'update')
+      batch(() => {
+        for (const id of data.update.released ?? []) release(core, id, toError(refused));
+        apply(core, state, data.update);
+      });
     if (data.type === 'result') {
       unanswered.get(data.id)?.settle(data);
       unanswered.delete(data.id);
@@ -57,6 +68,7 @@ export function connectEngine(
   const stops = [
     effect(() => void (hasChats.value && navigator.storage?.persist?.().catch(() => {}))),
     forwardReads(core, invoke),
+    forwardPins(core, state, loaded, invoke),
   ];
   signal.addEventListener('abort', () => {
     channel.close();
@@ -69,25 +81,54 @@ export function connectEngine(
   return invoke;
 }
 
-function apply({ encrypted, outbox, sync }: Core, state: State, update: Update) {
+function apply({ encrypted, outbox, store, sync }: Core, state: State, update: Update) {
   const { deviceState, chatStates, encryptDirects, trust } = state;
   const [device, before] = [deviceState.value, chatStates.value];
   const chats = new Map(before);
   for (const [id, chat] of update.chats) chat ? chats.set(id, chat) : chats.delete(id);
+  const hasNewRule = update.plainPeers && encrypted.setDirects(update.encryptDirects, update.plainPeers);
   batch(() => {
     deviceState.value = update.device;
     encryptDirects.value = update.encryptDirects;
     chatStates.value = chats;
     if (update.trust.length) trust.value = new Map([...trust.value, ...update.trust]);
     for (const [id, chat] of update.chats) {
-      if (id > 0) encrypted.add(id);
+      if (chat) encrypted.add(id);
       sync.showLocalDialog(id, chat);
     }
+    if (hasNewRule) store.applyPins();
     for (const [id, event] of update.events) sync.applyDecrypted(id, event);
     for (const id of update.reloaded) sync.reloadLog(id);
   });
   const unblocked = update.chats.some(([id, chat]) => before.get(id)?.block?.reason !== chat?.block?.reason);
   if (unblocked || device !== update.device || update.resumed) outbox.resumeBlocked();
+}
+
+/** release turns a chat into an ordinary one. What the user wrote for the encrypted chat fails instead of being sent. */
+function release({ encrypted, outbox, store, sync }: Core, id: number, error: KithError) {
+  for (const item of outbox.items.value) if (laneOf(item) === id && !item.error) outbox.markFailed(item, error);
+  encrypted.release(id);
+  store.updateDialog(id, (d) => ({ ...d, unconfirmed: undefined, info: { ...d.info, encrypted: undefined } }));
+  sync.reloadLog(id);
+}
+
+/** forwardPins tells the engine about the encrypted chats that only this tab knows. The server may hide them from it. */
+function forwardPins({ encrypted, store }: Core, { chatStates }: State, loaded: Signal<boolean>, invoke: Invoke) {
+  const pending = new Set<number>();
+  return effect(() => {
+    if (!loaded.value) return;
+    const known = chatStates.value;
+    const chats = [...store.dialogs.value]
+      .filter(([id]) => id > 0 && encrypted.has(id) && !known.has(id) && !pending.has(id))
+      .map(([id, { peer, unconfirmed }]): ExpectedChat => ({ id, peer, confirmed: !unconfirmed }));
+    if (!chats.length) return;
+    for (const { id } of chats) pending.add(id);
+    invoke('expect', [chats])
+      .catch(() => {}) // The next change of the chat list tries again.
+      .then(() => {
+        for (const { id } of chats) pending.delete(id);
+      });
+  });
 }
 
 /** replace replaces the tab's state with a snapshot of the engine's. */

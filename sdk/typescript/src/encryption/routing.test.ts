@@ -6,7 +6,7 @@ const route = createRoute(core as never, () => 'engine' as never);
 
 test.each([
   ['Messages.Send', { conversation_id: 1, content: { text: { text: '"conversation_id":-1' } } }],
-  ['Groups.Get', { conversation_id: 7 }],
+  ['Groups.Invite', { conversation_id: 7 }],
   ['Calls.Signal', { conversation_id: 7 }],
   ['Messages.Revoke', { conversation_id: 7 }],
   ['Timers.SetAutoDelete', { conversation_id: 7 }],

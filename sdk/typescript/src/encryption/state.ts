@@ -7,7 +7,7 @@ export type State = ReturnType<typeof createState>;
 
 export const createState = () => ({
   deviceState: signal<DeviceState>('starting'),
-  /** True if the tenant encrypts new direct conversations. */
+  /** True once this device has seen that the tenant encrypts new direct conversations. */
   encryptDirects: signal(false),
   /** The state of each encrypted conversation and secret chat, by ID. */
   chatStates: signal<ReadonlyMap<number, ChatState>>(new Map()),

@@ -18,6 +18,8 @@ export const en = {
     channelCreated: 'Channel created',
     created: (by: string, _plural: boolean): string => (by ? `${by} created the group` : 'Group created'),
     joined: (users: string, _plural: boolean) => `${users} joined`,
+    gainedAccess: (users: string, _plural: boolean) => `${users} can read new messages`,
+    lostAccess: (users: string, _plural: boolean) => `${users} can no longer read new messages`,
     left: (users: string, _plural: boolean) => `${users} left`,
     added: (by: string, users: string, _plural: boolean) => `${by || 'Someone'} added ${users}`,
     removed: (by: string, users: string, _plural: boolean) => `${by || 'An admin'} removed ${users}`,

@@ -20,6 +20,8 @@ export const ru: Strings = {
     channelCreated: 'Канал создан',
     created: (by, plural) => (by ? `${by} ${past('создал', plural)} группу` : 'Группа создана'),
     joined: (users, plural) => `${users} ${past('вступил', plural)} в группу`,
+    gainedAccess: (users, plural) => `${users} ${plural ? 'могут' : 'может'} читать новые сообщения`,
+    lostAccess: (users, plural) => `${users} больше не ${plural ? 'могут' : 'может'} читать новые сообщения`,
     left: (users, plural) => `${users} ${past('покинул', plural)} группу`,
     added: (by, users, plural) => (by ? `${by} ${past('добавил', plural)} ${users}` : `В группу добавили ${users}`),
     removed: (by, users, plural) => (by ? `${by} ${past('удалил', plural)} ${users}` : `Из группы удалили ${users}`),

@@ -18,6 +18,8 @@ export const zh: Strings = {
     channelCreated: '频道已创建',
     created: (by) => (by ? `${by}创建了群组` : '群组已创建'),
     joined: (users) => `${users}加入了群组`,
+    gainedAccess: (users) => `${users}可以阅读新消息`,
+    lostAccess: (users) => `${users}无法再阅读新消息`,
     left: (users) => `${users}退出了群组`,
     added: (by, users) => (by ? `${by}添加了${users}` : `${users}被添加到群组`),
     removed: (by, users) => (by ? `${by}将${users}移出了群组` : `${users}被移出了群组`),

@@ -7,6 +7,7 @@ import { base64, parseJson, randomBytes, randomId, seal, unsealText } from './cr
 import { EngineError, hasReason, ignoreRefusal } from './errors.ts';
 import { createIdentity, Olm } from './olm.ts';
 import { identitySecrets, parse, publicKeyOf } from './payload.ts';
+import { adoptPolicy } from './pins.ts';
 
 const linkItem = { name: 'link', ttl_seconds: 600 };
 
@@ -22,8 +23,7 @@ const linkKey = 'link-key';
  */
 export async function checkAccount(ctx: Context) {
   let status = await ctx.call('Keys.Status', {});
-  ctx.changes.device ||= ctx.encryptDirects !== Boolean(status.encrypt_directs);
-  ctx.encryptDirects = Boolean(status.encrypt_directs);
+  await adoptPolicy(ctx, Boolean(status.encrypt_directs));
   if (!status.available) return ctx.setDevice('unavailable');
   if (!status.keys?.master_key) {
     await (ctx.account ? ctx.call('Keys.SetIdentity', ctx.account.identity) : setIdentity(ctx, false)).catch(

@@ -9,16 +9,25 @@ import type { OlmContent } from './payload.ts';
  */
 export type DeviceState = 'unavailable' | 'starting' | 'ready' | 'locked';
 
-/** SendBlock is the reason that a chat cannot send. Messages wait in the outbox, except after `closed`. */
+/** SendBlock is the reason that a chat cannot send. Messages wait in the outbox, but fail for `closed` and `not_encrypted`. */
 export type SendBlock =
   | { reason: 'no_device' | 'identity_changed' | 'mailbox_full'; users: string[] }
+  // The server does not encrypt a chat that must be encrypted. `allowUnencrypted` works only if `canAllow` is set.
+  | { reason: 'not_encrypted'; canAllow: boolean }
   // Secret chats only. With `needs_request`, the other user must first answer an ordinary message.
   | { reason: 'pending' | 'needs_request' | 'closed' };
 
 /** ChatState describes an encrypted conversation, or a secret chat if its ID is negative. */
 export interface ChatState {
   id: number;
+  /** The other user of a direct or secret chat. It never changes. */
   peer?: string;
+  /** The users that this device encrypts for, including its own. Absent until it has fetched them. */
+  members?: string[];
+  /** The users who gained access to a group since `acknowledgeMembers`, even if they have lost it again. */
+  newMembers?: string[];
+  /** The latest changes of a group's `members`, oldest first. The server cannot delete them. */
+  notices?: MemberNotice[];
   block?: SendBlock;
   /** The timer of a secret chat in seconds, or 0 if it is off. */
   timer?: number;
@@ -29,10 +38,31 @@ export interface ChatState {
   draft?: Draft;
 }
 
+/** MemberNotice records a change of the users that this device encrypts for. */
+export interface MemberNotice {
+  /** When the device learned of the change, in Unix ms by its own clock. */
+  at: number;
+  /** The notice follows the message with this seq. */
+  after: number;
+  added: string[];
+  removed: string[];
+}
+
+/** ExpectedChat is a conversation that must be encrypted. `confirmed` means that the server has said so too. */
+export interface ExpectedChat {
+  id: number;
+  peer?: string;
+  confirmed?: boolean;
+}
+
 /** Update reports what has changed since the previous one. */
 export interface Update {
   device: DeviceState;
   encryptDirects: boolean;
+  /** The users whose direct chats may be unencrypted. It is present if it or `encryptDirects` may have changed. */
+  plainPeers?: string[];
+  /** The chats that the user has decided to use without encryption. */
+  released?: number[];
   /** A chat without a state has been removed. */
   chats: (readonly [id: number, state: ChatState | undefined])[];
   trust: [user: string, trust: Trust][];
@@ -109,7 +139,8 @@ export interface SearchQuery {
 
 /**
  * EngineApi lists the engine's methods. Failures have a `reason`: a server's reason, or `wrong_recovery_key`,
- * `device_locked`, `invalid_link`, `invalid_backup`, `decryption_failed` or `peer_has_no_device`.
+ * `device_locked`, `invalid_link`, `invalid_backup`, `decryption_failed`, `peer_has_no_device`,
+ * `encryption_refused` or `chat_mismatch`.
  */
 export interface EngineApi {
   /** Links this device to the user's identity. It fails with `wrong_recovery_key`. */
@@ -128,6 +159,10 @@ export interface EngineApi {
   setVerified(user: string, number: string, verified: boolean): Promise<void>;
   /** Accepts a user's changed identity, which resumes sending. */
   acceptIdentity(user: string): Promise<void>;
+  /** Removes the users that the user has been shown from a chat's `newMembers`. */
+  acknowledgeMembers(chat: number, users: string[]): Promise<void>;
+  /** Turns a chat whose block has `canAllow` into an ordinary chat. Call it only if the user agrees. */
+  allowUnencrypted(chat: number): Promise<void>;
 
   /**
    * Invites a user to a new secret chat, and returns its negative ID without waiting for the server. The chat's
@@ -142,7 +177,10 @@ export interface EngineApi {
 
   /** Returns this device's address. It fails with `device_locked`. */
   address(): Promise<string>;
-  /** Fetches a call participant's cross-signed device. It fails with `identity_changed` or `peer_has_no_device`. */
+  /**
+   * Fetches a call participant's cross-signed device. It fails with `identity_changed`, or with
+   * `peer_has_no_device`, also if the user cannot read the encrypted conversation.
+   */
   callDevice(conversation: number, user: string, address: string): Promise<Device>;
   /** Returns an envelope for a device from `callDevice`. */
   encryptForCall(to: Device, message: CallMessage): Promise<string>;

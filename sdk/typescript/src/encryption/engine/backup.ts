@@ -12,7 +12,8 @@ import { distrustHistory, scheduleCatchUp, syncDialogs } from './receive.ts';
 
 interface Backup {
   format: typeof format;
-  chats: { id: number; rows: Row[] }[];
+  /** All encrypted conversations, so that a device that restores them need not ask the server which they are. */
+  chats: { id: number; peer?: string; rows: Row[] }[];
 }
 
 const format = 'kith-history-1';
@@ -28,14 +29,14 @@ export async function unsealData(ctx: Context, data: Uint8Array) {
 
 export async function exportHistory(ctx: Context) {
   const backup: Backup = { format, chats: [] };
-  for (const chat of [...ctx.chats.values()].filter((c) => !c.secret)) {
+  for (const chat of [...ctx.chats.values()].filter((c) => !c.secret && !c.unconfirmed)) {
     const rows: Row[] = [];
     for await (const row of rowsOf(ctx, chat)) {
       const { seq, at, by, commitment, payload, key, content, edit, reactions } = row;
       if (content && payload && !row.auto_delete_seconds)
         rows.push({ seq, at, by, commitment, payload, key, content: edit && content, edit, reactions });
     }
-    if (rows.length) backup.chats.push({ id: chat.id, rows });
+    backup.chats.push({ id: chat.id, peer: chat.peer, rows });
   }
   const messages = backup.chats.reduce((sum, chat) => sum + chat.rows.length, 0);
   return { data: await sealData(ctx, JSON.stringify(backup)), messages };
@@ -48,9 +49,11 @@ export async function importHistory(ctx: Context, data: Uint8Array): Promise<num
   if (backup?.format !== format) throw new EngineError('invalid', 'invalid_backup');
   await syncDialogs(ctx);
   let imported = 0;
-  for (const { id, rows } of backup.chats) {
+  for (const { id, peer, rows } of backup.chats) {
     const chat = ctx.chats.get(id);
+    if (!chat) ctx.saveChat({ id, peer, cursor: 0, seen: 0, inactive: true });
     if (!chat || chat.secret || chat.inactive) continue;
+    chat.peer = peer ?? chat.peer;
     for (const row of rows) if (await importRow(ctx, chat, row)) imported++;
     ctx.changes.reloaded.add(id);
     distrustHistory(ctx, chat); // Removes the messages that were deleted after the backup.

@@ -1,8 +1,9 @@
 // Encrypts messages between two devices in a call. The call's signaling carries them, so nothing is stored.
 
-import type { Context, Device } from './context.ts';
+import type { Chat, Context, Device } from './context.ts';
 import { parseJson, unsealText } from './crypto.ts';
 import { EngineError } from './errors.ts';
+import { fetchRoster } from './members.ts';
 import { readyOlm } from './methods.ts';
 import { envelope, parse } from './payload.ts';
 import { requestRetry } from './secret-queue.ts';
@@ -13,13 +14,20 @@ function requireAccepted(ctx: Context, user: string) {
 
 export async function callDevice(ctx: Context, conversation: number, user: string, address: string) {
   const olm = readyOlm(ctx);
-  const pinned = ctx.chats.get(conversation)?.peer;
-  if (pinned && pinned !== user) throw new EngineError('denied', 'peer_has_no_device');
+  const chat = ctx.chats.get(conversation);
+  if (chat && !(await canRead(ctx, chat, user))) throw new EngineError('denied', 'peer_has_no_device');
   await olm.fetchKeys([user]);
   requireAccepted(ctx, user);
   const device = olm.devicesOf(user)?.find((d) => d.address === address);
   if (!device) throw new EngineError('denied', 'peer_has_no_device');
   return device;
+}
+
+/** canRead reports whether a user may have a conversation's keys. A new member causes a notice first. */
+async function canRead(ctx: Context, chat: Chat, user: string) {
+  if (chat.peer) return chat.peer === user;
+  await fetchRoster(ctx, chat);
+  return chat.users!.includes(user);
 }
 
 export async function encryptForCall(ctx: Context, to: Device, content: object) {

@@ -1,7 +1,7 @@
 // The state that the engine's modules share.
 
 import type { DialogSettings, Draft, Event, Methods, Prekey, RosterResponse, SetIdentityRequest } from '../../types.ts';
-import type { Device, DeviceState, SendBlock } from './api.ts';
+import type { Device, DeviceState, MemberNotice, SendBlock } from './api.ts';
 import type { Jobs } from './jobs.ts';
 import type { Olm } from './olm.ts';
 import { keyOf, type Store } from './store.ts';
@@ -42,11 +42,25 @@ export interface Chat {
   /** All deletions up to this seq are applied. */
   seen: number;
   acked?: number;
-  /** The members at the last Encryption.Roster. */
+  /** The users to encrypt for. Only members.ts may change them. */
   users?: string[];
+  notices?: MemberNotice[];
+  newMembers?: string[];
+  /** This device requires encryption, but the server has never said that the conversation has it. */
+  unconfirmed?: boolean;
+  /** The server's last answer was that the conversation is not encrypted. */
+  refused?: boolean;
   /** The user can no longer read the conversation. */
   inactive?: boolean;
   secret?: Secret;
+}
+
+/** Directs is this device's rule for direct conversations. */
+export interface Directs {
+  /** The device has seen the policy `encrypt_directs`. */
+  encrypt: boolean;
+  /** The users whose direct conversations may be unencrypted anyway. */
+  plainPeers: string[];
 }
 
 /** Secret is the state of a secret chat. Its messages have local seqs, of which `cursor` is the last. */
@@ -96,7 +110,8 @@ export interface Tasks {
 
 export class Context {
   device: DeviceState = 'starting';
-  encryptDirects = false;
+  /** Absent until the device has seen the tenant's policy. */
+  directs?: Directs;
   sharesReceipts = false;
   account?: Account;
   /** Set once the device is linked and the library has loaded. */
@@ -150,11 +165,15 @@ export class Context {
   }
 
   savePeer(peer: Peer) {
+    const hasNewKey = peer.masterKey !== this.peers.get(peer.user)?.masterKey;
     this.peers.set(peer.user, peer);
     this.store.put(keyOf('peer', peer.user), peer);
     this.changes.peers.add(peer.user);
-    for (const chat of this.chats.values())
-      if (chat.peer === peer.user || chat.users?.includes(peer.user)) this.changes.chats.add(chat.id);
+    for (const chat of this.chats.values()) {
+      if (chat.peer !== peer.user && !chat.users?.includes(peer.user)) continue;
+      this.changes.chats.add(chat.id);
+      if (hasNewKey) this.sessions.delete(chat.id); // The earlier identity, possibly an impostor, has its key.
+    }
   }
 
   setBlock(chat: Chat, block: SendBlock | undefined) {
@@ -162,7 +181,8 @@ export class Context {
   }
 
   /** blockOf returns why a chat cannot send, if it cannot. */
-  blockOf({ id, peer, users = [], secret }: Chat): SendBlock | undefined {
+  blockOf({ id, peer, users = [], secret, refused, unconfirmed }: Chat): SendBlock | undefined {
+    if (refused) return { reason: 'not_encrypted', canAllow: Boolean(unconfirmed) };
     if (secret?.state === 'closed') return { reason: 'closed' };
     const changed = (peer ? [peer] : users).filter((user) => this.peers.get(user)?.changed);
     if (changed.length) return { reason: 'identity_changed', users: changed };
@@ -182,5 +202,6 @@ export const noChanges = () => ({
   chats: new Set<number>(),
   peers: new Set<string>(),
   reloaded: new Set<number>(),
+  released: [] as number[],
   events: [] as [chat: number, event: Event][],
 });

@@ -3,7 +3,17 @@
 
 import type { Event, MessagesHidden } from '../../types.ts';
 import { approveLink, checkAccount, holdsIdentity, link, recoveryKeyOf, requestLink, setIdentity } from './account.ts';
-import type { CallMessage, Device, EngineApi, FileKey, Safety, SearchQuery, Trust, Update } from './api.ts';
+import type {
+  CallMessage,
+  Device,
+  EngineApi,
+  ExpectedChat,
+  FileKey,
+  Safety,
+  SearchQuery,
+  Trust,
+  Update,
+} from './api.ts';
 import { exportHistory, importHistory, sealData, unsealData } from './backup.ts';
 import { callDevice, decryptFromCall, encryptForCall } from './calls.ts';
 import { Context, isSecretChat, noChanges, type Chat, type Method, type Peer, type Transport } from './context.ts';
@@ -12,8 +22,11 @@ import { EngineError, ignoreRefusal, FatalError } from './errors.ts';
 import { expire, fileKey, registerFile, scheduleFileDeletion } from './history.ts';
 import { day, Jobs } from './jobs.ts';
 import { readMailbox, scheduleMailbox } from './mailbox.ts';
+import { callGroup, type GroupRequest } from './groups.ts';
+import { scheduleRoster } from './members.ts';
 import { answer, readyOlm } from './methods.ts';
 import { publicKeyOf } from './payload.ts';
+import { allowUnencrypted, directsKey, expectChat } from './pins.ts';
 import { chatState, evidence, search } from './queries.ts';
 import { hide, receiveEvent, scheduleRepair, scheduleSync } from './receive.ts';
 import { repair } from './repair.ts';
@@ -67,6 +80,7 @@ export class Engine implements EngineApi {
     const ctx = engine.#ctx;
     ctx.account = await store.get('account');
     if (ctx.account) ctx.device = 'ready';
+    ctx.directs = await store.get(directsKey);
     ctx.sharesReceipts = (await store.get<boolean>('shares-receipts')) ?? false;
     for await (const [, chat] of store.scan<Chat>('chat')) ctx.chats.set(chat.id, chat);
     for await (const [, peer] of store.scan<Peer>('peer')) ctx.peers.set(peer.user, peer);
@@ -85,12 +99,14 @@ export class Engine implements EngineApi {
     this.#options.update(update);
   }
 
-  async #describe({ chats, peers, events, reloaded, resumed }: Context['changes']): Promise<Update> {
+  async #describe({ device, chats, peers, events, reloaded, released, resumed }: Context['changes']): Promise<Update> {
     const ctx = this.#ctx;
     const stateOf = (chat?: Chat) => chat && chatState(ctx, chat);
     return {
       device: ctx.device,
-      encryptDirects: ctx.encryptDirects,
+      encryptDirects: Boolean(ctx.directs?.encrypt),
+      plainPeers: device ? ctx.directs?.plainPeers : undefined,
+      released,
       chats: await Promise.all([...chats].map(async (id) => [id, await stateOf(ctx.chats.get(id))] as const)),
       trust: [...peers].map((user) => [user, trustOf(ctx.peers.get(user)!)]),
       events,
@@ -104,7 +120,13 @@ export class Engine implements EngineApi {
     const { chats, peers } = this.#ctx;
     const ids = new Set(chats.keys());
     const before = this.#updates;
-    const all = await this.#describe({ ...noChanges(), chats: ids, peers: new Set(peers.keys()), reloaded: ids });
+    const all = await this.#describe({
+      ...noChanges(),
+      device: true,
+      chats: ids,
+      peers: new Set(peers.keys()),
+      reloaded: ids,
+    });
     return before === this.#updates ? all : this.snapshot();
   }
 
@@ -133,6 +155,7 @@ export class Engine implements EngineApi {
   #resume(chat: Chat) {
     if (isSecretChat(chat)) scheduleDelivery(this.#ctx, chat);
     else scheduleRepair(this.#ctx, chat);
+    if (chat.unconfirmed || chat.refused) scheduleRoster(this.#ctx, chat);
     if (this.#ctx.blocks.has(chat.id)) this.#rosterChanged(chat);
   }
 
@@ -161,7 +184,7 @@ export class Engine implements EngineApi {
       if (chat) this.#rosterChanged(chat);
       ctx.jobs.retryNow();
     } else if (event.type === 'MessagesHidden') {
-      this.hide(event.body).catch(() => scheduleSync(ctx));
+      this.#hide(event.body).catch(() => scheduleSync(ctx));
     } else if (chat && event.seq) {
       const stored = event as Event & { seq: number };
       this.#run(() => receiveEvent(ctx, readyOlm(ctx), chat, stored)).catch(() => scheduleSync(ctx));
@@ -176,7 +199,18 @@ export class Engine implements EngineApi {
   }
 
   /** hide deletes messages from this device. Unlike the server, it also knows those whose record has expired. */
-  async hide({ conversation_id = 0, seqs, through }: MessagesHidden) {
+  async hide(request: MessagesHidden) {
+    const { conversation_id = 0, through = 0 } = request;
+    await this.#hide(request);
+    await this.#run((ctx) => {
+      // Only the user's own request deletes notices, never the server's event.
+      const chat = ctx.chats.get(conversation_id);
+      if (!chat?.notices || !through) return;
+      ctx.saveChat(Object.assign(chat, { notices: chat.notices.filter((notice) => notice.after > through) }));
+    });
+  }
+
+  async #hide({ conversation_id = 0, seqs, through }: MessagesHidden) {
     const chat = this.#ctx.chats.get(conversation_id);
     if (chat) await this.#run((ctx) => hide(ctx, chat, seqs, through));
   }
@@ -198,6 +232,37 @@ export class Engine implements EngineApi {
   /** call answers an API method for an encrypted conversation or a secret chat. */
   call(method: Method, request: { conversation_id: number }) {
     return answer(this.#ctx, method, request);
+  }
+
+  /** callGroup calls the server about an encrypted group, and corrects the reply with this device's members. */
+  callGroup(method: Method, request: GroupRequest) {
+    return callGroup(this.#ctx, this.#options.transport, method, request);
+  }
+
+  /** expect records conversations that a tab shows as encrypted. */
+  expect(chats: ExpectedChat[]) {
+    return this.#run((ctx) => {
+      for (const chat of chats) expectChat(ctx, chat);
+    });
+  }
+
+  /** verifyCreated records a conversation that the user has asked for. It fails if the server has returned another. */
+  verifyCreated(id: number, peer?: string) {
+    return this.#run((ctx) => {
+      if (!expectChat(ctx, { id, peer })) throw new EngineError('denied', 'chat_mismatch');
+    });
+  }
+
+  acknowledgeMembers(id: number, users: string[]) {
+    return this.#run((ctx) => {
+      const chat = ctx.chats.get(id);
+      if (!chat?.newMembers) return;
+      ctx.saveChat(Object.assign(chat, { newMembers: chat.newMembers.filter((user) => !users.includes(user)) }));
+    });
+  }
+
+  allowUnencrypted(id: number) {
+    return this.#run((ctx) => allowUnencrypted(ctx, id));
   }
 
   #run<T>(work: (ctx: Context) => T | Promise<T>): Promise<T> {

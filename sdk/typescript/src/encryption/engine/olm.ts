@@ -191,7 +191,7 @@ export class Olm {
         (keys.devices ?? []).map((d) => [d.address, parseJson(d.device_keys)]),
       );
       for (const name of ['master_key', 'self_signing_key', 'user_signing_key'] as const)
-        reply[`${name}s`]![id] = parseJson(keys[name]);
+        reply[`${name}s`]![id] = publicKeyOf(keys[name]) && parseJson(keys[name]);
     }
     const names = users.map((keys) => keys.user_id!);
     const id = requestId ?? this.#machine.queryKeysForUsers(await this.#ids(names)).id;
@@ -206,7 +206,7 @@ export class Olm {
     if (user !== this.#ctx.me && masterKey && masterKey !== pinned?.masterKey)
       this.#ctx.savePeer({ user, masterKey, changed: Boolean(pinned) });
     const devices = (await this.#machine.getUserDevices(await this.#id(user))).devices();
-    const signed = devices.filter((d) => d.isCrossSignedByOwner() && d.curve25519Key);
+    const signed = devices.filter((d) => masterKey && d.isCrossSignedByOwner() && d.curve25519Key);
     this.#devices.set(
       user,
       signed.map((d) => ({ user, address: d.deviceId.toString(), olmKey: d.curve25519Key!.toBase64() })),
@@ -266,9 +266,10 @@ export class Olm {
     return { missing: [...missing, ...failed.missing], full: failed.full, needsRequest: failed.needsRequest };
   }
 
-  /** seal returns an envelope's body. Every envelope passes here, so none goes to an unaccepted identity. */
+  /** seal returns an envelope's body. Every envelope passes here, so each goes to a device of an accepted identity. */
   async #seal(user: string, address: string, content: unknown): Promise<string | undefined> {
-    if (this.#ctx.peers.get(user)?.changed) return undefined;
+    const isSigned = this.#devices.get(user)?.some((device) => device.address === address);
+    if (!isSigned || this.#ctx.peers.get(user)?.changed) return undefined;
     const body = await seal(address, JSON.stringify({ sender: this.#ctx.me, content }));
     return body && base64(body);
   }

@@ -124,5 +124,8 @@ export const identitySecrets = v.object({
 
 const crossSigningKey = v.object({ keys: v.record(v.string(), v.string()) });
 
-/** publicKeyOf returns the public key in a cross-signing key's JSON. */
-export const publicKeyOf = (json?: string) => Object.values(parse(crossSigningKey, parseJson(json))?.keys ?? {})[0];
+/** publicKeyOf returns the only public key in a cross-signing key's JSON. Of several, the library might use another. */
+export function publicKeyOf(json?: string): string | undefined {
+  const keys = Object.values(parse(crossSigningKey, parseJson(json))?.keys ?? {});
+  return keys.length === 1 ? keys[0] : undefined;
+}

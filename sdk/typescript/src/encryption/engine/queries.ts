@@ -91,7 +91,8 @@ export async function evidence(ctx: Context, chat: Chat, seq: number): Promise<E
 export async function chatState(ctx: Context, chat: Chat): Promise<ChatState | undefined> {
   if (chat.secret?.removed || (chat.secret?.state === 'accepting' && !chat.secret.revealed)) return undefined;
   const [last] = await toEvents(ctx, chat, await take(ctx, chat, { reverse: true }, 1));
-  const state = { id: chat.id, peer: chat.peer, block: ctx.blockOf(chat), draft: chat.draft, last };
+  const { id, peer, users: members, newMembers, notices, draft } = chat;
+  const state = { id, peer, members, newMembers, notices, block: ctx.blockOf(chat), draft, last };
   return isSecretChat(chat) ? { ...state, timer: chat.secret.timer, dialog: await dialogOf(ctx, chat) } : state;
 }
 

@@ -6,8 +6,10 @@ import { commit } from './crypto.ts';
 import { EngineError, hasReason, isRefusal } from './errors.ts';
 import { addPayload, getRow, removeRow, removeRows, rowsOf, saveRow, waitingKey, type Row } from './history.ts';
 import { second } from './jobs.ts';
+import { changesMembers, fetchRoster, scheduleRoster } from './members.ts';
 import type { Olm } from './olm.ts';
 import { parsePayload } from './payload.ts';
+import { isValidChat } from './pins.ts';
 import { keyOf } from './store.ts';
 
 const historyPage = 100;
@@ -30,10 +32,9 @@ export interface Waiting {
 export async function rosterOf(ctx: Context, olm: Olm, chat: Chat): Promise<RosterResponse> {
   const cached = ctx.rosters.get(chat.id);
   if (cached) return cached;
-  const roster = await ctx.call('Encryption.Roster', { conversation_id: chat.id, address: olm.account.address });
+  const roster = await fetchRoster(ctx, chat, olm.account.address);
   if (!roster.registered) throw new EngineError('offline', 'address_not_registered');
   ctx.rosters.set(chat.id, roster);
-  ctx.saveChat(Object.assign(chat, { users: chat.peer ? [ctx.me, chat.peer] : roster.user_ids }));
   return roster;
 }
 
@@ -69,8 +70,8 @@ export function distrustHistory(ctx: Context, chat: Chat) {
 async function syncDialog(ctx: Context, { dialog, left, reset, more, through = 0, events = [], hidden }: SyncedDialog) {
   const id = dialog?.conversation_id ?? 0;
   const known = ctx.chats.get(id);
-  if (id <= 0 || (!known && (left || !dialog?.info?.encrypted))) return;
-  const chat = known ?? { id, peer: dialog?.peer, cursor: 0, seen: 0 };
+  if (known?.secret || (!known && (left || !dialog?.info?.encrypted || !isValidChat(id, dialog.peer)))) return;
+  const chat: Chat = known ?? { id, peer: dialog?.peer, cursor: 0, seen: 0 };
   if (left) {
     await removeRows(ctx, chat, {}, 'me');
     ctx.sessions.delete(id);
@@ -79,6 +80,9 @@ async function syncDialog(ctx: Context, { dialog, left, reset, more, through = 0
   if (reset || (more && (events[0]?.seq ?? Infinity) > chat.seen + 1)) distrustHistory(ctx, chat);
   for (const event of events) await applyDeletion(ctx, chat, event);
   await hide(ctx, chat, hidden);
+  if (dialog?.info?.encrypted) chat.unconfirmed = undefined;
+  const mayHaveChanged = events.some(changesMembers) || dialog?.info?.members !== chat.users?.length;
+  if (!chat.peer && chat.users && mayHaveChanged) scheduleRoster(ctx, chat);
   ctx.saveChat(Object.assign(chat, { inactive: false, seen: reset ? through : Math.max(chat.seen, through) }));
 }
 
@@ -101,6 +105,7 @@ async function applyDeletion(ctx: Context, chat: Chat, { type, body }: Event) {
 /** receiveEvent applies a live event if it is the next one, and otherwise fetches what is missing. */
 export async function receiveEvent(ctx: Context, olm: Olm, chat: Chat, event: Event & { seq: number }) {
   if (event.type !== 'MessageSent') ctx.rosters.delete(chat.id);
+  if (changesMembers(event)) scheduleRoster(ctx, chat);
   await applyDeletion(ctx, chat, event);
   if (event.seq <= chat.seen) return;
   if (event.seq > chat.seen + 1 || chat.inactive) return scheduleSync(ctx);
