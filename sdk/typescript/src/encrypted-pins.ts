@@ -62,10 +62,11 @@ export function createPins(stored: PinStorage) {
     else deleteKey(keys.group(name));
   }
 
-  /** observe pins a dialog's chat if the server calls it encrypted, or if this device requires that. */
-  function observe({ conversation_id: id = 0, peer, info }: Dialog, isNew: boolean) {
+  /** observe pins a dialog's chat if anything in it says that it is encrypted, or if this device requires that. */
+  function observe({ conversation_id: id = 0, peer, info, state }: Dialog, isNew: boolean) {
     const isRequested = isNew && stored.has(keys.group(info?.name));
-    if (info?.encrypted || isRequested || (peer && requiresDirect(peer))) add(id);
+    const hasCiphertext = state?.last?.type === 'MessageSent' && state.last.body?.content?.encrypted;
+    if (info?.encrypted || hasCiphertext || isRequested || (peer && requiresDirect(peer))) add(id);
     if (isRequested) expectGroup(info?.name, false);
     if (peer && id > 0 && has(id)) addKeys([keys.direct(peer)]);
   }

@@ -108,7 +108,12 @@ function apply({ encrypted, outbox, store, sync }: Core, state: State, update: U
 function release({ encrypted, outbox, store, sync }: Core, id: number, error: KithError) {
   for (const item of outbox.items.value) if (laneOf(item) === id && !item.error) outbox.markFailed(item, error);
   encrypted.release(id);
-  store.updateDialog(id, (d) => ({ ...d, unconfirmed: undefined, info: { ...d.info, encrypted: undefined } }));
+  store.updateDialog(id, (d) => ({
+    ...d,
+    unconfirmed: undefined,
+    info: { ...d.info, encrypted: undefined },
+    state: { ...d.state, last: undefined },
+  }));
   sync.reloadLog(id);
 }
 
