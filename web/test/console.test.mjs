@@ -22,6 +22,7 @@ function inConsole(testName, body) {
       reply.writeHead(hook.status, { 'Content-Type': 'text/html' }).end('<p>Another site');
     });
     const server = await Server.start(
+      'tenants.demo.policy.end_to_end_encryption=true',
       ...[
         `url=${hook.url}`,
         `secret=whsec_${'abcd'.repeat(8)}`,
@@ -103,6 +104,21 @@ inConsole(
     );
   },
 );
+
+inConsole('the console removes the files of the largest account', async ({ page, server }) => {
+  await server.call(server.token('ann', 'phone'), 'EncryptedFiles.Begin', { bytes: 1 << 20 });
+  await server.call(server.token('eve', 'phone'), 'Files.Begin', { request_id: '1', bytes: 50 << 20 });
+  await page.follows('Files');
+  const eve = page.getByRole('row', { name: 'eve' });
+  await eve.waitFor();
+  await page.presses('Remove', eve);
+  await page.presses('Remove', page.getByRole('dialog'));
+  await eve.waitFor({ state: 'detached' });
+  await page.presses('Remove oldest');
+  await page.getByRole('textbox').fill('1');
+  await page.keyboard.press('Enter');
+  await page.sees('No encrypted files');
+});
 
 inConsole('each page of the console has no barriers, and its curl works', async ({ page, says, talk }) => {
   await says('Good morning');

@@ -78,8 +78,12 @@ func fits(c consumer, held holdings, room, more int64) bool {
 		// A tenant of the operator is often the only busy one, so it gets nearly the whole disk.
 		share.Room = max(0, share.Room-last)
 	}
-	// quotaUsed includes duplicates and data that has not arrived, so it can exceed what the tenant has on the disk.
-	account := min(max(c.quotaUsed, held.account+more), tenant)
+	account := max(c.quotaUsed, held.account+more)
+	if share.Room <= share.Held/3 {
+		// Only the reserve is left, and deleted files may still use the disk, as the evidence of a report or in a backup.
+		account = max(account, held.uploadedToday+more)
+	}
+	account = min(account, tenant) // quotaUsed includes duplicates, and data that has not arrived.
 	switch {
 	case account <= feature.SmallAccountBytes:
 	case c.isApp:

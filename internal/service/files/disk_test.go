@@ -12,16 +12,22 @@ const mib = 1 << 20
 // fakeDisk applies fits to a disk with the given room.
 type fakeDisk struct {
 	diskCounts
-	room int64
+	room  int64
+	today map[limiter.Party]int64
+}
+
+func newFakeDisk(room int64) *fakeDisk {
+	return &fakeDisk{newDiskCounts(), room, map[limiter.Party]int64{}}
 }
 
 func (d *fakeDisk) write(c consumer, bytes int64) bool {
-	held := holdings{d.all, d.developers[c.developer], d.tenants[c.party.Tenant], d.accounts[c.party]}
+	held := holdings{d.all, d.developers[c.developer], d.tenants[c.party.Tenant], d.accounts[c.party], d.today[c.party]}
 	if bytes > d.room || !fits(c, held, d.room, bytes) {
 		return false
 	}
 	d.add(c, bytes)
 	d.room -= bytes
+	d.today[c.party] += bytes
 	return true
 }
 
@@ -46,7 +52,7 @@ func TestDisk_LargestConsumerIsRefusedFirst(t *testing.T) {
 		{"five apps, against a developer", 7, []entity.Tenant{11, 12, 13, 14, 15}, 100, diskBytes * 3 / 8, accountOf(8, 21, 1)},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			d := &fakeDisk{newDiskCounts(), diskBytes}
+			d := newFakeDisk(diskBytes)
 			d.write(c.victim, 1)
 			for _, tenant := range c.tenants {
 				for number := range c.accounts {
@@ -64,5 +70,16 @@ func TestDisk_LargestConsumerIsRefusedFirst(t *testing.T) {
 				t.Errorf("a photo of another user is refused, with %d MiB free", d.room/mib)
 			}
 		})
+	}
+}
+
+func TestDisk_FilesThatOutliveTheirOwnerCannotTakeTheReserve(t *testing.T) {
+	const diskBytes = 400 * mib
+	d, eve := newFakeDisk(diskBytes), accountOf(0, 1, 100)
+	for d.write(eve, mib) {
+		d.accounts[eve.party] = 0 // She reports the file and deletes it.
+	}
+	if d.room < diskBytes/4 {
+		t.Errorf("%d MiB are left, want a quarter of %d", d.room/mib, diskBytes/mib)
 	}
 }

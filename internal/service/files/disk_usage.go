@@ -18,20 +18,25 @@ const (
 	recountInterval = time.Second
 	// recountPart lengthens the interval on a server with many tenants, so that counting takes 1/50 of the time.
 	recountPart = 50
+	// maxUploaders limits the accounts in diskUsage.today to a few megabytes. Further accounts are not tracked.
+	maxUploaders = 100_000
 )
 
 // holdings are the bytes that files occupy on this node's disk, at each of a consumer's levels.
 type holdings struct {
 	all, developer, tenant int64
 	account                int64 // only its unfinished uploads and temporary files
+	uploadedToday          int64 // by the account, even if it has deleted the files
 }
 
 // diskUsage counts the bytes on this node's disk. Writes are added at once. Deletions are noticed by the next recount.
 type diskUsage struct {
 	mu      sync.Mutex // guards the fields below
 	counts  diskCounts
-	next    time.Time                   // when to recount
-	writers map[string]consumer         // by the file name of an unfinished upload; empty after a restart
+	next    time.Time               // when to recount
+	writers map[string]consumer     // by the file name of an unfinished upload; empty after a restart
+	today   map[limiter.Party]int64 // the bytes that each account has uploaded on day
+	day     time.Time
 	temps   map[*objects.Draft]consumer // closed files are removed by the next recount
 }
 
@@ -59,6 +64,9 @@ func (u *diskUsage) addUpload(c consumer, fileName string, bytes int) {
 	defer u.mu.Unlock()
 	u.writers[fileName] = c
 	u.counts.add(c, int64(bytes))
+	if u.today[c.party] > 0 || len(u.today) < maxUploaders {
+		u.today[c.party] += int64(bytes)
+	}
 }
 
 // addTemp counts a temporary file from the next recount until it is closed.
@@ -76,7 +84,7 @@ func (s *Service) heldBy(c consumer) holdings {
 	}
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	return holdings{u.counts.all, u.counts.developers[c.developer], u.counts.tenants[c.party.Tenant], u.counts.accounts[c.party]}
+	return holdings{u.counts.all, u.counts.developers[c.developer], u.counts.tenants[c.party.Tenant], u.counts.accounts[c.party], u.today[c.party]}
 }
 
 func (u *diskUsage) claimRecount() bool {
@@ -85,6 +93,10 @@ func (u *diskUsage) claimRecount() bool {
 	now := time.Now()
 	if now.Before(u.next) {
 		return false
+	}
+	if day := now.Truncate(24 * time.Hour); !day.Equal(u.day) {
+		u.day = day
+		clear(u.today)
 	}
 	u.next = now.Add(time.Minute) // recount sets the real time when it ends.
 	return true

@@ -14,7 +14,7 @@ interface FileUsage {
 }
 
 const kept = 'Messages, profile photos and the evidence of reports are kept. This can’t be undone.';
-const mebibyte = 1 << 20;
+const megabyte = 1e6;
 
 /** Files does not poll, because each request scans the tenant's accounts and is audited. */
 export function Files() {
@@ -43,10 +43,10 @@ export function Files() {
         confirmation.value = {
           title: `Remove the ${order} encrypted files?`,
           says: 'Recipients who haven’t saved these files lose them. This can’t be undone.',
-          field: 'Space to free, in MiB',
+          field: 'Space to free, in MB',
           button: 'Remove',
           does: (size) => {
-            if (Number(size) > 0) remove({ encrypted: order, bytes: Math.ceil(Number(size) * mebibyte) });
+            if (Number(size) > 0) remove({ encrypted: order, bytes: Math.ceil(Number(size) * megabyte) });
             else showToast('Enter a number, such as 500.');
           },
         };
