@@ -5,6 +5,7 @@ package actors_test
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"go/ast"
 	"go/parser"
@@ -19,6 +20,8 @@ import (
 	"strings"
 	"testing"
 	"testing/fstest"
+
+	"kith/actors/entity"
 )
 
 // module is the module path from go.mod, with a trailing slash.
@@ -72,7 +75,7 @@ var imports = map[string]string{
 	"actors/user":                  "actors/entity actors/pb actors/policy actors/mutant",
 
 	"gateway/activity":       "actors/entity actors/pb actors/invoke gateway/ratelimit",
-	"gateway/auth":           "actors/entity actors/pb actors/phonenumber actors/policy storage/keyfile storage/keyring",
+	"gateway/auth":           "actors/entity actors/pb actors/phonenumber actors/policy gateway/ratelimit storage/keyfile storage/keyring",
 	"gateway/certs":          "storage/keyfile storage/keyring",
 	"gateway/client":         "actors/entity actors/pb gateway/wire sdk/go/transport",
 	"gateway/httpapi":        "actors/entity actors/pb actors/policy actors/invoke gateway/wire gateway/auth gateway/ratelimit gateway/activity",
@@ -107,10 +110,10 @@ var imports = map[string]string{
 	"internal/livekit":             "internal/outbound",
 	"internal/llm":                 "actors/entity storage/keyfile internal/outbound",
 	"internal/llm/fake":            "actors/entity internal/llm",
-	"internal/llm/moderation":      "actors/text internal/llm internal/outbound internal/legal/processors",
+	"internal/llm/moderation":      "actors/limiter actors/text internal/llm internal/outbound internal/legal/processors",
 	"internal/media":               "actors/limiter",
 	"internal/monitor":             "actors/entity storage/keyfile",
-	"internal/outbound":            "",
+	"internal/outbound":            "actors/limiter",
 	"internal/payment":             "",
 	"internal/payment/fake":        "internal/payment",
 	"internal/phone":               "geo",
@@ -140,7 +143,7 @@ var imports = map[string]string{
 	"internal/service/translate":   "actors/entity actors/tenancy gateway/auth internal/outbound actors/pb actors/conversation actors/invoke internal/service/files gateway/httpapi internal/media internal/llm internal/legal/processors internal/llm/moderation actors/mutant",
 	"internal/service/webhooks":    "actors/entity actors/tenancy actors/pb gateway/wire actors/invoke internal/outbound internal/legal/processors internal/service/easemob/payload internal/workgroup",
 	"internal/tracing":             "actors/entity actors/host",
-	"internal/turnrelay":           "gateway/ratelimit",
+	"internal/turnrelay":           "actors/limiter gateway/ratelimit",
 	"internal/workgroup":           "",
 
 	".":             "actors/entity internal/cli", // The package that the main of a server calls.

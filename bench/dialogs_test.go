@@ -13,6 +13,7 @@ import (
 	"kith/actors/host"
 	"kith/actors/pb"
 	"kith/actors/policy"
+	"kith/actors/tenancy"
 	"kith/gateway/ratelimit"
 )
 
@@ -176,7 +177,7 @@ func TestAppStart_UsesLittleOfRateLimit(t *testing.T) {
 		m.call("Receipts.MarkRead", &pb.MarkReadRequest{ConversationId: id, RequestId: "read", Seq: 1 << 40})
 	}
 	pol, _ := policy.Profile("kaliu")
-	requests, user, now := ratelimit.NewRequests(), ratelimit.User{Tenant: 1, Number: 1}, time.Now()
+	requests, user, now := ratelimit.NewRequests(new(tenancy.Registry)), ratelimit.User{Tenant: 1, Number: 1}, time.Now()
 	at := func() time.Time { return now }
 	m.paid = func(r entity.Result) {
 		if wait := requests.Take(user, &pol, now); wait > 0 {

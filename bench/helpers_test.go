@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"net/netip"
 	"os"
 	"runtime/debug"
 	"sync"
@@ -255,7 +256,7 @@ func (s *benchServer) Flush() {
 // so it is not part of a message's cost.
 type verifier entity.Tenant
 
-func (v verifier) Verify(token string) (entity.Caller, auth.Lease, *entity.Error) {
+func (v verifier) Verify(token string, _ netip.Addr) (entity.Caller, auth.Lease, *entity.Error) {
 	t := entity.Tenant(v)
 	return entity.UserCaller(t, token, "phone"), auth.Lease{Expires: time.Now().Add(time.Hour)}, nil
 }

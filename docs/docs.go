@@ -133,6 +133,7 @@ func (s *site) chapters() []chapter {
 			guide("moderation", "Review reports and support requests, meet deadlines, and detect spam."),
 			guide("platform", "Let developers sign up, create apps and pay for plans."),
 			guide("tenants", "Create, change, suspend and delete tenants without a restart."),
+			guide("fair-sharing", "See how a server divides its connections, memory and CPU among accounts and apps."),
 			guide("plans", "Set quotas with plans, and see what each tenant uses."),
 			guide("staff", "Give users staff roles, and read and verify the audit log."),
 			guide("backups", "Schedule, test and restore backups."),

@@ -404,7 +404,7 @@
 // per-tenant state in a tenancy.Slot, which builds it on first use and again after a change:
 //
 //	s.clients = tenancy.NewSlot(func(t *tenancy.Tenant, old *client) *client {
-//		return &client{transport: s.Pool.Transport(uint32(t.Number), false)}
+//		return &client{transport: s.Pool.Transport(limiter.Party{Tenant: t.Number}, false)}
 //	})
 //
 //	c := s.clients.Of(s.Tenants.Get(caller.Tenant)) // nil if the tenant has been removed

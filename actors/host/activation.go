@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"kith/actors/entity"
+	"kith/actors/limiter"
 	"kith/actors/mutant"
 	"kith/actors/policy"
 	"kith/actors/tenancy"
@@ -65,7 +66,8 @@ type Job struct {
 	heldAt   time.Duration // Clock.Elapsed when the job was held
 	took     time.Duration // time spent in Steps and asks so far
 
-	timeline *Timeline // nil unless the call is sampled for tracing
+	slot     *limiter.Lease // nil unless the call was admitted during an overload
+	timeline *Timeline      // nil unless the call is sampled for tracing
 }
 
 // IsTell reports whether the job delivers a tell.

@@ -4,18 +4,19 @@ import (
 	"sync/atomic"
 	"time"
 
-	"kith/actors/entity"
+	"kith/actors/limiter"
 )
 
 // admissionControl sheds load when commands arrive faster than they finish. The server is overloaded if nearly all
 // jobs of an interval were slow, so neither a burst nor a few slow entities count; compare CoDel (RFC 8289). The
 // queue is then limited to the work that the last interval finished. Once it overflows, it is kept much shorter,
-// until an interval passes without an overflow. The zero value admits all calls.
+// until an interval passes without an overflow. While the queue is limited, the callers divide it fairly.
 type admissionControl struct {
-	limit      atomic.Int64 // on Core.unreleased; 0 unless overloaded
-	finished   atomic.Int64 // jobs released in this interval
-	fast       atomic.Int64 // how many of them took less than targetDelay
-	overflowed atomic.Bool  // a call reached the limit in this interval
+	slots      *limiter.Pool // holds the calls that were admitted during an overload
+	limit      atomic.Int64  // on Core.unreleased; 0 unless overloaded
+	finished   atomic.Int64  // jobs released in this interval
+	fast       atomic.Int64  // how many of them took less than targetDelay
+	overflowed atomic.Bool   // a call reached the limit in this interval
 }
 
 const (
@@ -32,6 +33,10 @@ const (
 	// are rejected first, because clients repeat them anyway.
 	pacedShare = 8
 )
+
+func (a *admissionControl) init(limits *limiter.Limiter) {
+	a.slots = limits.NewPool(limiter.Config{Name: "commands", Capacity: minQueueLimit})
+}
 
 // observe records that a job was released after the given delay.
 func (a *admissionControl) observe(delay time.Duration) {
@@ -50,17 +55,33 @@ func (a *admissionControl) tick() {
 	default:
 		a.limit.Store(max(minQueueLimit, finished))
 	}
+	a.slots.SetCapacity(max(minQueueLimit, a.limit.Load()))
 }
 
-// admit reports whether a call of m may join the given number of unreleased jobs.
-func (a *admissionControl) admit(m *entity.Method, queued int64) bool {
-	switch limit := a.limit.Load(); {
+// admit reports whether a job's call may join the given number of unreleased jobs. It may set j.slot.
+func (a *admissionControl) admit(j *Job, queued int64) bool {
+	limit, m := a.limit.Load(), j.call.Method
+	switch {
 	case limit == 0, m.Urgent:
 		return true
 	case queued >= limit:
 		a.overflowed.Store(true)
 		return false
-	default:
-		return m.Pace == 0 || queued < limit/pacedShare
+	case m.Pace != 0 && queued >= limit/pacedShare:
+		return false
+	}
+	slot, err := a.slots.Take(limiter.PartyOf(j.call.Caller), 1)
+	if err != nil {
+		a.overflowed.Store(true)
+		return false
+	}
+	j.slot = &slot
+	return true
+}
+
+// releaseSlot frees the job's slot in admissionControl, if it has one.
+func (j *Job) releaseSlot() {
+	if j.slot != nil {
+		j.slot.Release()
 	}
 }

@@ -1,6 +1,7 @@
 package host
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 	"time"
@@ -9,9 +10,14 @@ import (
 	. "kith/actors/entity/entitytest"
 )
 
-// admits submits a command whose method has the given pace, and reports whether it was queued.
+// admits submits a command whose method has the given pace, and reports whether it was queued. Each counter has its own
+// caller.
 func (n *node) admits(counter uint64, pace time.Duration) bool {
-	call := n.call(&DoRequest{CounterId: counter})
+	return n.admitsFrom(n.caller("acme", fmt.Sprint("user", counter)), counter, pace)
+}
+
+func (n *node) admitsFrom(caller entity.Caller, counter uint64, pace time.Duration) bool {
+	call := n.callBy(caller, &DoRequest{CounterId: counter})
 	call.Method = new(*call.Method)
 	call.Method.Pace = pace
 	_, rejected := n.command(&Job{call: call, done: func(entity.Result) {}})
@@ -32,6 +38,7 @@ func TestAdmission_LimitsOnlyStandingQueue(t *testing.T) {
 	} {
 		for pace, want := range map[time.Duration]int{time.Second: c.paced, 0: c.admitted} {
 			n, got := newNode(t), 0
+			n.Served.Update(nil, []entity.Tenant{n.tenant("zeta")}) // Only a node's only tenant can fill the queue.
 			for _, delay := range c.delays {
 				n.admits(1, 0)
 				n.pass(delay)
@@ -55,6 +62,24 @@ func TestAdmission_LimitsOnlyStandingQueue(t *testing.T) {
 				t.Errorf("%s: the limit outlasts the overload", c.name)
 			}
 		}
+	}
+}
+
+func TestAdmission_FloodLeavesRoomForOthers(t *testing.T) {
+	n := newNode(t)
+	n.admits(1, 0)
+	n.pass(targetDelay)
+	n.settle()
+	n.admission.tick()
+	for i := range uint64(2 * minQueueLimit) {
+		n.admits(1+i, 0)
+	}
+	if !n.admitsFrom(n.caller("zeta", "zoe"), 1, 0) {
+		t.Error("another tenant's command was rejected")
+	}
+	n.settle()
+	if used := n.admission.slots.Stats().Used; used != 0 {
+		t.Errorf("%d slots are still held, want none", used)
 	}
 }
 

@@ -197,6 +197,7 @@ func (c *Core) Release(g *Group) {
 		c.bytes.Add(-int64(it.bytes))
 		if it.activation != nil {
 			c.admission.observe(now - it.job.postedAt)
+			it.job.releaseSlot()
 			c.unreleased.Add(-1)
 		}
 	}

@@ -250,6 +250,7 @@ func NewCore(cfg Config) (*Core, error) {
 func (r *Replica) NewCore(s Scheduler, log ReplicatedLog) (*Core, error) {
 	c := &Core{Replica: r, Scheduler: s, replicatedLog: log}
 	c.outbox.core, c.timers.core, c.sweeper.core, c.deleter.core = c, c, c, c
+	c.admission.init(r.Served.Limiter())
 	c.tellSender, _ = log.(TellSender)
 	c.timers.paused.Store(r.TimersPaused)
 	for i := range c.shards {
@@ -314,13 +315,14 @@ func (c *Core) command(j *Job) (r entity.Result, now bool) {
 	switch queued := c.unreleased.Load(); {
 	case c.full() && !call.Method.Frees && !call.Method.IsEssential():
 		r = c.overloaded(errDiskNearlyFull)
-	case !c.admission.admit(call.Method, queued) || queued >= int64(c.MaxUnreleased) || c.bytes.Load() >= c.MaxUnreleasedBytes:
+	case !c.admission.admit(j, queued) || queued >= int64(c.MaxUnreleased) || c.bytes.Load() >= c.MaxUnreleasedBytes:
 		r = c.overloaded(entity.ErrServerOverloaded)
 	case call.Method.Yields && c.outbox.behind(call.To), !c.post(call.To, j, c.MaxMailbox):
 		r = c.overloaded(errEntityBusy)
 	default:
 		return r, false
 	}
+	j.releaseSlot()
 	c.throttle.refund(call)
 	return r, true
 }

@@ -38,7 +38,7 @@ func (r *Replica) Query(call *entity.Call, done func(entity.Result)) {
 // caller has disconnected.
 func (r *Replica) enqueueRead(who entity.Caller, why readClass, gone func() bool, answer func(refusal *entity.Error)) {
 	r.inFlight.Add(1)
-	refusal := r.queue.add(who, why, readTask{answer, gone}, func() bool { return r.Scheduler.Query(r.runNextRead) })
+	refusal := r.queue.add(who, why, readTask{run: answer, canceled: gone}, func() bool { return r.Scheduler.Query(r.runNextRead) })
 	if refusal != nil {
 		r.metrics.overloaded.Inc()
 		r.reply(answer, refusal)

@@ -4,21 +4,23 @@ import (
 	"sync"
 
 	"kith/actors/entity"
+	"kith/actors/limiter"
 )
 
 // readTask is a query or a log read that waits for the pool.
 type readTask struct {
 	run      func(refusal *entity.Error) // called once, with an error if the task was rejected
 	canceled func() bool                 // whether the caller has disconnected; may be nil
+	slot     limiter.Lease               // in fairQueue.slots, while the task waits
 }
 
 // fairQueue schedules read tasks round-robin by tenant, then by lane. Each user has one lane per
 // readClass, so a heavy user delays only their own reads.
 //
-// The limit per lane shrinks as the queue fills, so a user with no waiting task is always admitted.
 // A lane may occupy only part of the pool at a time.
 type fairQueue struct {
-	maxRunning int // concurrent tasks per lane; 0 means no limit
+	slots      *limiter.Pool // divides maxWaiting among the callers
+	maxRunning int           // concurrent tasks per lane; 0 means no limit
 
 	mu      sync.Mutex // guards the fields below
 	waiting int        // number of queued tasks
@@ -28,10 +30,9 @@ type fairQueue struct {
 }
 
 type tenantQueue struct {
-	number  entity.Tenant
-	waiting int // number of queued tasks
-	lanes   map[laneKey]*lane
-	round   fifo[*lane] // runnable lanes, in round-robin order
+	number entity.Tenant
+	lanes  map[laneKey]*lane
+	round  fifo[*lane] // runnable lanes, in round-robin order
 }
 
 // laneKey identifies a lane within a tenant. User number 0 is the server itself.
@@ -63,10 +64,10 @@ const (
 	// maxLaneLength limits the tasks per lane. A starting client sends a burst of requests, and the
 	// profiles allow up to 120.
 	maxLaneLength = 128
-	// userShare and tenantShare tighten the limits as the queue fills. A lane is limited to 1/16 of the
-	// free capacity, and a tenant to 4 times the free capacity.
-	userShare, tenantShare = 16, 4
 )
+
+// queryConfig describes fairQueue.slots. Its errors are all Overloaded, because that makes the server retry its own reads.
+var queryConfig = limiter.Config{Name: "queries", Capacity: maxWaiting, ErrShare: entity.ErrServerOverloaded}
 
 // add queues a task, or returns an error if there is no room. turn must schedule runNextRead in the pool,
 // and report whether it succeeded.
@@ -81,15 +82,18 @@ func (l *fairQueue) add(who entity.Caller, why readClass, q readTask, turn func(
 	if ln == nil {
 		ln = &lane{laneKey: laneKey{who.Number, why}, tenant: t}
 	}
-	free := maxWaiting - l.waiting
-	switch {
-	case ln.tasks.len() >= maxLaneLength && who.Number != 0:
+	if ln.tasks.len() >= maxLaneLength && who.Number != 0 {
 		return errTooManyPendingQueries.With(maxLaneLength)
-	case ln.tasks.len()*userShare >= free, t.waiting >= free*tenantShare:
-		return entity.ErrServerOverloaded
-	case l.turns <= l.waiting && !turn():
-		return errQueriesUnavailable
-	case l.turns <= l.waiting:
+	}
+	q.slot = l.slots.EmptyLease(limiter.PartyOf(who))
+	if err := q.slot.Resize(1); err != nil {
+		return entity.Public(err)
+	}
+	if l.turns <= l.waiting {
+		if !turn() {
+			q.slot.Release()
+			return errQueriesUnavailable
+		}
 		l.turns++
 	}
 	if l.tenants == nil {
@@ -97,7 +101,6 @@ func (l *fairQueue) add(who entity.Caller, why readClass, q readTask, turn func(
 	}
 	l.tenants[t.number], t.lanes[ln.laneKey] = t, ln
 	ln.tasks.push(q)
-	t.waiting++
 	l.waiting++
 	l.schedule(ln)
 	return nil
@@ -117,7 +120,7 @@ func (l *fairQueue) next() (q readTask, of *lane, gone []readTask) {
 		}
 		for of == nil && ln.tasks.len() > 0 {
 			q = ln.tasks.pop()
-			t.waiting--
+			q.slot.Release()
 			l.waiting--
 			if q.canceled != nil && q.canceled() {
 				gone = append(gone, q)

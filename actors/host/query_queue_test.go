@@ -99,7 +99,7 @@ func TestFairQueue_BoundedButAdmitsIdleUser(t *testing.T) {
 			n.asks("acme", fmt.Sprint("greedy", i%400), nil)
 		}
 	}
-	if n.queue.waiting > maxWaiting*tenantShare/(tenantShare+1)+1 {
+	if n.queue.waiting > maxWaiting*3/4 {
 		t.Errorf("%d questions of one tenant wait", n.queue.waiting)
 	}
 	n.heard = nil

@@ -64,6 +64,7 @@ func NewReplica(cfg Config) (*Replica, error) {
 	cfg.Served = cmp.Or(cfg.Served, new(tenancy.Registry))
 	r := &Replica{Config: cfg, metrics: newMetrics(), indexConsumer: cfg.Registry.Indexer()}
 	r.dailyBudgets = tenancy.NewSlot(r.dailyBudgetOf)
+	r.queue.slots = cfg.Served.Limiter().NewPool(queryConfig)
 	r.ownership.Store(new(cfg.InitialOwnership))
 	view := cfg.Storage.Snapshot()
 	defer r.closeView(view)

@@ -16,7 +16,7 @@ func (l *Limiter) NewRate(cfg Config) *Rate { return &Rate{pool: l.NewPool(cfg)}
 func (r *Rate) Allow(party Party, units int64, now time.Time) bool {
 	p := r.pool
 	p.mu.Lock()
-	if now.Unix() > r.second {
+	if now.Unix() != r.second {
 		r.second = now.Unix()
 		p.used = 0
 		clear(p.held)

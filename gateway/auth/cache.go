@@ -2,6 +2,7 @@ package auth
 
 import (
 	"crypto/sha256"
+	"net/netip"
 	"sync"
 	"time"
 
@@ -51,7 +52,10 @@ func NewCache(v *Verifier, limit int) *Cache {
 
 // Verify is like [Verifier.Verify], but uses the cache. A cached token whose key has been removed is
 // verified again. If that fails, Verify returns ErrExpired so that the client gets a new token.
-func (c *Cache) Verify(token string) (entity.Caller, Lease, *entity.Error) {
+//
+// from is the client's address, or the zero Addr if it is unknown. An address that has sent too many invalid tokens
+// for a tenant gets ErrTooManyInvalidTokens; see failureRate.
+func (c *Cache) Verify(token string, from netip.Addr) (entity.Caller, Lease, *entity.Error) {
 	if len(token) > MaxTokenBytes {
 		return c.verifier.Verify(token)
 	}
@@ -66,14 +70,14 @@ func (c *Cache) Verify(token string) (entity.Caller, Lease, *entity.Error) {
 	case !known.keyStatus.Revoked():
 		return known.caller, Lease{time.UnixMilli(known.expires), known.issued, known.keyStatus, known.born, known.phone}, nil
 	}
-	t, err := c.verifier.verify(token, false)
+	t, err := c.verifier.verify(token, from, false)
 	switch {
 	case err == nil:
 		c.remember(cacheEntry{
 			hash: hash, caller: t.caller, keyStatus: t.lease.KeyStatus,
 			issued: t.lease.Issued, expires: t.lease.Expires.UnixMilli(), until: t.until.UnixMilli(), born: t.lease.Born, phone: t.lease.Phone,
 		})
-	case ok && err != ErrTenantSuspended && err != ErrTokenTenantUnknown: // A new token would not help with these.
+	case ok && err != ErrTenantSuspended && err != ErrTokenTenantUnknown && err != ErrTooManyInvalidTokens: // A new token would not help with these.
 		err = ErrExpired
 	}
 	return t.caller, t.lease, err

@@ -4,10 +4,13 @@ import (
 	"bytes"
 	"fmt"
 	"math/rand/v2"
+	"net/netip"
 	"slices"
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/golang-jwt/jwt/v5"
 
 	"kith/actors/entity"
 )
@@ -16,17 +19,17 @@ func TestCache_TokensExpire(t *testing.T) {
 	fx := newFixture(t)
 	c := NewCache(fx.verifier, 8)
 	token := fx.good(t)
-	first, lease, err := c.Verify(token)
+	first, lease, err := c.Verify(token, netip.Addr{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	again, leaseAgain, err := c.Verify(token)
+	again, leaseAgain, err := c.Verify(token, netip.Addr{})
 	if err != nil || again != first || !leaseAgain.Expires.Equal(lease.Expires) {
 		t.Errorf("the second answer is %+v, %v, %v; want %+v, %v", again, leaseAgain, err, first, lease)
 	}
 	fx.now = lease.Expires.Add(entity.TokenLeeway.Of(&fx.policy))
 	for range 2 {
-		if _, _, err := c.Verify(token); err != ErrExpired {
+		if _, _, err := c.Verify(token, netip.Addr{}); err != ErrExpired {
 			t.Errorf("an expired token: %v, want ErrExpired", err)
 		}
 	}
@@ -44,7 +47,7 @@ func TestCache_EvictsLeastRecent(t *testing.T) {
 	}
 	verify := func(i int) {
 		t.Helper()
-		if caller, _, err := c.Verify(tokens[i]); err != nil || caller.User != fmt.Sprint("user", i) {
+		if caller, _, err := c.Verify(tokens[i], netip.Addr{}); err != nil || caller.User != fmt.Sprint("user", i) {
 			t.Fatalf("caller = %+v, %v", caller, err)
 		}
 	}
@@ -59,7 +62,7 @@ func TestCache_EvictsLeastRecent(t *testing.T) {
 	clear(fx.tenants)
 	verify(0)
 	verify(2)
-	if _, _, err := c.Verify(tokens[1]); err == nil {
+	if _, _, err := c.Verify(tokens[1], netip.Addr{}); err == nil {
 		t.Error("the least recently used token is still in the cache")
 	}
 }
@@ -76,7 +79,7 @@ func TestCache_Concurrent(t *testing.T) {
 		all.Go(func() {
 			for i := range 40 {
 				n := (i + g) % len(tokens)
-				caller, lease, err := c.Verify(tokens[n])
+				caller, lease, err := c.Verify(tokens[n], netip.Addr{})
 				if err != nil || caller.User != fmt.Sprint("user", n) || !lease.Expires.Equal(start.Add(time.Hour)) {
 					t.Errorf("caller = %+v, %v, %v", caller, lease, err)
 				}
@@ -137,6 +140,38 @@ func TestCache_RingOrder(t *testing.T) {
 		}
 		if !bytes.Equal(got, want) {
 			t.Fatalf("the ring is %v, want %v", got, want)
+		}
+	}
+}
+
+func TestCache_LimitsInvalidTokensPerNetworkAndTenant(t *testing.T) {
+	fx := newFixture(t)
+	c := NewCache(fx.verifier, DefaultCacheSize)
+	attacker, sameSite := netip.MustParseAddr("2001:db8:0:1::1"), netip.MustParseAddr("2001:db8:0:2::1")
+	for i := range 2 * failureRate.Burst { // Valid tokens cost nothing.
+		if _, _, err := c.Verify(sign(t, jwt.SigningMethodHS256, fx.secret, claims("sub", fmt.Sprint("user", i))), attacker); err != nil {
+			t.Fatal(err)
+		}
+	}
+	forged := sign(t, jwt.SigningMethodEdDSA, fx.beta, claims())
+	for range failureRate.Burst {
+		if _, _, err := c.Verify(forged, attacker); err.Reason != "token_signature_invalid" {
+			t.Fatalf("within the limit: %v", err)
+		}
+	}
+	for _, test := range []struct {
+		name, token string
+		from        netip.Addr
+		want        *entity.Error
+	}{
+		{"another forged token", forged, sameSite, ErrTooManyInvalidTokens},
+		{"a token that is costly to check", fx.good(t), attacker, ErrTooManyInvalidTokens},
+		{"an HS256 token", sign(t, jwt.SigningMethodHS256, fx.secret, claims()), attacker, nil},
+		{"another tenant's token", sign(t, jwt.SigningMethodEdDSA, fx.beta, claims("tenant", "beta")), attacker, nil},
+		{"another network", fx.good(t), netip.MustParseAddr("2001:db8:1::1"), nil},
+	} {
+		if _, _, err := c.Verify(test.token, test.from); err != test.want {
+			t.Errorf("%s: error = %v, want %v", test.name, err, test.want)
 		}
 	}
 }

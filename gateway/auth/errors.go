@@ -30,4 +30,7 @@ var (
 		"the token's lifetime exceeds the tenant's limit of {max_ttl}; set an earlier exp")
 	errTokenNotYetValid = entity.DefineError(entity.Unauthorized, "token_not_yet_valid",
 		"the token is not valid yet, because its {claim} claim is in the future; check the signer's clock")
+	// ErrTooManyInvalidTokens rejects a token from an address that has sent too many invalid ones.
+	ErrTooManyInvalidTokens = entity.DefineError(entity.Exhausted, "too_many_invalid_tokens",
+		"too many invalid tokens were sent from your address; try again in a moment")
 )

@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"crypto/x509"
 	"encoding/json"
+	"net/netip"
 
 	"kith/actors/entity"
 )
@@ -63,6 +64,6 @@ func ImportKeys(text json.RawMessage) (keys []Key, err error) {
 // VerifyClaims is like Verify, but skips the signature if the key's secret is withheld. The result must not
 // be trusted until a node has verified the token.
 func (v *Verifier) VerifyClaims(token string) (entity.Caller, Lease, *entity.Error) {
-	t, err := v.verify(token, true)
+	t, err := v.verify(token, netip.Addr{}, true)
 	return t.caller, t.lease, err
 }

@@ -34,6 +34,12 @@ const (
 	maxRSABits = 8192
 )
 
+// The limits of CheckCost. A check then takes at most a few times as long as with EdDSA.
+const (
+	maxUntrustedRSABits = 4096
+	usualRSAExponent    = 65537
+)
+
 // A Key verifies tokens signed with exactly one algorithm. Its constructors check that the key material
 // matches the algorithm.
 type Key struct {
@@ -93,6 +99,16 @@ func (k Key) check() error {
 	}
 	if !fits {
 		return fmt.Errorf("the key %q cannot be used with %q", k.ID, k.Algorithm)
+	}
+	return nil
+}
+
+// CheckCost returns an error if a forged token would cost too much CPU time with k. Use it for keys that do not come
+// from the operator.
+func (k Key) CheckCost() error {
+	public, ok := k.material.(*rsa.PublicKey)
+	if ok && (public.N.BitLen() > maxUntrustedRSABits || public.E != usualRSAExponent) {
+		return fmt.Errorf("an RSA key must have at most %d bits and the exponent %d", maxUntrustedRSABits, usualRSAExponent)
 	}
 	return nil
 }

@@ -5,6 +5,7 @@ import (
 	"crypto/ed25519"
 	"crypto/elliptic"
 	"crypto/rand"
+	"crypto/rsa"
 	"encoding/base64"
 	"encoding/json"
 	"math/big"
@@ -243,5 +244,23 @@ func TestMint_RoundTrip(t *testing.T) {
 		change(&bad)
 		_, err := Mint(fx.alpha, bad)
 		wantError(t, "mint", err, name)
+	}
+}
+
+func TestKey_CheckCost(t *testing.T) {
+	modulus := func(bits uint) *big.Int { return new(big.Int).Lsh(big.NewInt(1), bits-1) }
+	for _, test := range []struct {
+		key      rsa.PublicKey
+		accepted bool
+	}{
+		{rsa.PublicKey{N: modulus(4096), E: 65537}, true},
+		{rsa.PublicKey{N: modulus(8192), E: 65537}, false},
+		{rsa.PublicKey{N: modulus(2048), E: 1<<31 - 1}, false},
+	} {
+		key, err := publicKey("", &test.key)
+		must(t, err)
+		if err := key.CheckCost(); (err == nil) != test.accepted {
+			t.Errorf("%d bits with exponent %d: error = %v", test.key.N.BitLen(), test.key.E, err)
+		}
 	}
 }

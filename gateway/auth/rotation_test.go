@@ -1,6 +1,7 @@
 package auth
 
 import (
+	"net/netip"
 	"slices"
 	"strings"
 	"testing"
@@ -28,7 +29,7 @@ func TestRetire_RevokesRemovedKeys(t *testing.T) {
 	unseen := sign(t, jwt.SigningMethodEdDSA, fx.named, claims("sub", "bob"), "kid", "rotated")
 	verify := func(token string) *KeyStatus {
 		t.Helper()
-		_, lease, err := c.Verify(token)
+		_, lease, err := c.Verify(token, netip.Addr{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -47,7 +48,7 @@ func TestRetire_RevokesRemovedKeys(t *testing.T) {
 		t.Errorf("trust ended = %v and %v, want false and true", kept.Revoked(), lost.Revoked())
 	}
 	for range 2 { // The result is the same each time.
-		if _, _, err := c.Verify(rotated); err != ErrExpired {
+		if _, _, err := c.Verify(rotated, netip.Addr{}); err != ErrExpired {
 			t.Errorf("a cached token: %v, want ErrExpired", err)
 		}
 	}
@@ -66,14 +67,14 @@ func TestRetire_RevokesRemovedKeys(t *testing.T) {
 	renamed.Keys[1].ID = "another"
 	replace(renamed, 1)
 	replace(least, 2)
-	if _, _, err := c.Verify(unseen); err != ErrUnknownKey {
+	if _, _, err := c.Verify(unseen, netip.Addr{}); err != ErrUnknownKey {
 		t.Errorf("a token that is not cached: %v, want ErrUnknownKey", err)
 	}
 	replace(whole, 0)
 	verify(own)
 	less.Audience = "others" // Every token must have this audience.
 	replace(less, 3)
-	if _, _, err := c.Verify(own); err != ErrExpired {
+	if _, _, err := c.Verify(own, netip.Addr{}); err != ErrExpired {
 		t.Errorf("a token for another audience: %v", err)
 	}
 }

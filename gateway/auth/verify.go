@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"net/netip"
 	"slices"
 	"strings"
 	"time"
@@ -15,6 +16,7 @@ import (
 	"kith/actors/pb"
 	"kith/actors/phonenumber"
 	"kith/actors/policy"
+	"kith/gateway/ratelimit"
 )
 
 // MaxTokenBytes limits the size of a token. It matches the usual header size limit of proxies.
@@ -73,9 +75,10 @@ func Limited(reply proto.Message) bool {
 
 // A Verifier checks tokens. It is safe for concurrent use.
 type Verifier struct {
-	find   func(name string) *Tenant
-	now    func() time.Time
-	parser *jwt.Parser
+	find     func(name string) *Tenant
+	now      func() time.Time
+	parser   *jwt.Parser
+	failures ratelimit.Buckets[failureKey]
 
 	// Latest returns the latest possible current time, if the clock is uncertain. Tokens
 	// that are valid at any time from now to Latest are accepted. Nil means that the clock
@@ -90,7 +93,7 @@ type Verifier struct {
 // It receives an empty name for a token without a "tenant" claim.
 func NewVerifier(find func(name string) *Tenant, now func() time.Time) *Verifier {
 	return &Verifier{
-		find: find, now: now,
+		find: find, now: now, failures: ratelimit.NewBuckets[failureKey](),
 		parser: jwt.NewParser(
 			jwt.WithValidMethods([]string{EdDSA, HS256, RS256, ES256}),
 			jwt.WithStrictDecoding(),
@@ -172,7 +175,7 @@ func checkKeys(keys []Key) error {
 // another Unauthorized error for any other invalid token, and ErrTenantSuspended for a suspended tenant.
 // Errors never contain any part of the token.
 func (v *Verifier) Verify(token string) (entity.Caller, Lease, *entity.Error) {
-	t, err := v.verify(token, false)
+	t, err := v.verify(token, netip.Addr{}, false)
 	return t.caller, t.lease, err
 }
 
@@ -183,7 +186,18 @@ type verifiedToken struct {
 	until  time.Time // expiry time plus the tenant's leeway
 }
 
-func (v *Verifier) verify(token string, skipWithheld bool) (verifiedToken, *entity.Error) {
+// failureRate limits the tokens that one network may present for one tenant without being accepted, because a signature
+// check is costly work before authentication. Above the limit, tokens are rejected unchecked. HS256 tokens are still
+// checked, which costs almost nothing, so that an attacker behind the same NAT cannot lock out the users of the
+// built-in sign-in.
+var failureRate = ratelimit.Rate{Each: 100 * time.Millisecond, Burst: 100}
+
+type failureKey struct {
+	network netip.Prefix
+	tenant  entity.Tenant
+}
+
+func (v *Verifier) verify(token string, from netip.Addr, skipWithheld bool) (verifiedToken, *entity.Error) {
 	if token == "" {
 		return verifiedToken{}, ErrTokenRequired
 	}
@@ -200,6 +214,7 @@ func (v *Verifier) verify(token string, skipWithheld bool) (verifiedToken, *enti
 	claims := jwt.MapClaims{}
 	var tenant *Tenant
 	var key Key
+	var limited bool
 	_, err := v.parser.ParseWithClaims(token, claims, func(t *jwt.Token) (any, error) {
 		var err error
 		if tenant, err = v.tenant(claims); err != nil {
@@ -209,11 +224,29 @@ func (v *Verifier) verify(token string, skipWithheld bool) (verifiedToken, *enti
 		if _, withheld := key.material.(withheldSecret); withheld {
 			return nil, ErrSecretWithheld
 		}
+		if err == nil && from.IsValid() {
+			limited = v.failures.Take(failureKey{ratelimit.SiteOf(from), tenant.Number}, failureRate, v.now()) > 0
+		}
+		if limited && key.Algorithm != HS256 {
+			return nil, ErrTooManyInvalidTokens
+		}
 		return key.material, err
 	})
+	if err != nil && limited {
+		return verifiedToken{}, ErrTooManyInvalidTokens
+	}
 	if err != nil && !(skipWithheld && errors.Is(err, ErrSecretWithheld)) {
 		return verifiedToken{}, parserError(err)
 	}
+	verified, refused := v.checkClaims(tenant, key, claims)
+	if refused == nil && from.IsValid() && !limited {
+		v.failures.Refund(failureKey{ratelimit.SiteOf(from), tenant.Number}, failureRate)
+	}
+	return verified, refused
+}
+
+// checkClaims validates the claims of a token that key has signed.
+func (v *Verifier) checkClaims(tenant *Tenant, key Key, claims jwt.MapClaims) (verifiedToken, *entity.Error) {
 	expires, refused := tenant.checkTimes(claims, v.now(), v.latest())
 	if refused != nil {
 		return verifiedToken{}, refused

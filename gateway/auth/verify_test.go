@@ -12,6 +12,7 @@ import (
 	"encoding/json"
 	"encoding/pem"
 	"fmt"
+	"net/netip"
 	"strings"
 	"sync"
 	"testing"
@@ -139,13 +140,13 @@ func TestVerify_BirthDate(t *testing.T) {
 	for date, want := range map[any]uint32{nil: 0, "": 0, "2001-05-31": 20010531, "2001": 20011231, "0000-05-31": 0, "0000": 0} {
 		token := fx.good(t, "birthdate", date)
 		for range 2 { // The second time from the cache.
-			if _, lease, err := c.Verify(token); err != nil || lease.Born != want {
+			if _, lease, err := c.Verify(token, netip.Addr{}); err != nil || lease.Born != want {
 				t.Errorf("%q: %d, %v, want %d", date, lease.Born, err, want)
 			}
 		}
 	}
 	for _, date := range []any{"2001-02-29", "31.05.2001", "today", 2001} {
-		if _, _, err := c.Verify(fx.good(t, "birthdate", date)); err == nil || !strings.Contains(err.Msg, "birthdate") {
+		if _, _, err := c.Verify(fx.good(t, "birthdate", date), netip.Addr{}); err == nil || !strings.Contains(err.Msg, "birthdate") {
 			t.Errorf("%v: %v, want an error about birthdate", date, err)
 		}
 	}
@@ -173,7 +174,7 @@ func TestVerify_PhoneNumber(t *testing.T) {
 	} {
 		token := fx.good(t, "phone_number", test.number, "phone_number_verified", test.verified)
 		for range 2 { // The second time from the cache.
-			if _, lease, err := c.Verify(token); err != nil || lease.Phone != test.want {
+			if _, lease, err := c.Verify(token, netip.Addr{}); err != nil || lease.Phone != test.want {
 				t.Errorf("%v, verified %v: %d, %v, want %d", test.number, test.verified, lease.Phone, err, test.want)
 			}
 		}
@@ -406,7 +407,7 @@ func TestVerify_InvalidTokens(t *testing.T) {
 	}
 	cache := NewCache(fx.verifier, 8)
 	for name, token := range bad {
-		for _, verify := range []func(string) (entity.Caller, Lease, *entity.Error){fx.verifier.Verify, cache.Verify} {
+		for _, verify := range []func(string) (entity.Caller, Lease, *entity.Error){fx.verifier.Verify, withoutAddress(cache)} {
 			caller, lease, err := verify(token)
 			if err == nil {
 				t.Errorf("%s: accepted as %+v", name, caller)
@@ -497,6 +498,10 @@ func BenchmarkVerifyEdDSA(b *testing.B) { benchmarkVerify(b, false, false) }
 func BenchmarkVerifyHS256(b *testing.B) { benchmarkVerify(b, true, false) }
 func BenchmarkCached(b *testing.B)      { benchmarkVerify(b, false, true) }
 
+func withoutAddress(c *Cache) func(string) (entity.Caller, Lease, *entity.Error) {
+	return func(token string) (entity.Caller, Lease, *entity.Error) { return c.Verify(token, netip.Addr{}) }
+}
+
 func benchmarkVerify(b *testing.B, secret, cached bool) {
 	fx := newFixture(b)
 	token := fx.good(b)
@@ -505,7 +510,7 @@ func benchmarkVerify(b *testing.B, secret, cached bool) {
 	}
 	verify := fx.verifier.Verify
 	if cached {
-		verify = NewCache(fx.verifier, DefaultCacheSize).Verify
+		verify = withoutAddress(NewCache(fx.verifier, DefaultCacheSize))
 	}
 	b.ReportAllocs()
 	for b.Loop() {

@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"cmp"
+	"net/netip"
 	"strings"
 	"sync"
 	"time"
@@ -14,7 +15,7 @@ import (
 
 // A Verifier checks a token and returns its caller. *auth.Cache implements it.
 type Verifier interface {
-	Verify(token string) (entity.Caller, auth.Lease, *entity.Error)
+	Verify(token string, from netip.Addr) (entity.Caller, auth.Lease, *entity.Error)
 }
 
 // WWW-Authenticate challenges for a missing and an invalid token (RFC 6750 §3).
@@ -41,7 +42,7 @@ func (s *Server) withAuth(next HandlerFunc) HandlerFunc {
 		if x.Ctx.Request.Header.Peek(UserHeader) != nil {
 			return ProblemOf(errImpersonationDenied)
 		}
-		caller, lease, err := s.tokens.Verify(token)
+		caller, lease, err := s.tokens.Verify(token, x.ClientIP())
 		if err != nil {
 			return ProblemOf(err)
 		}

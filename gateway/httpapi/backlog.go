@@ -1,8 +1,6 @@
 package httpapi
 
 import (
-	"container/list"
-
 	"github.com/valyala/fasthttp"
 
 	"kith/gateway/ratelimit"
@@ -10,8 +8,8 @@ import (
 
 // A request body stays in memory until the client finishes sending it, and a response until the client has
 // read it. Because clients can stall, these buffers share one memory limit, the backlog. When it is
-// exceeded, the oldest connection is closed. Rejecting the newest instead would let stalled clients lock
-// out healthy ones.
+// exceeded, the network with the most such connections loses its oldest one. Rejecting the newest instead would
+// let stalled clients lock out healthy ones.
 
 const (
 	// maxBacklog limits the total bytes of buffered request and response bodies.
@@ -21,10 +19,9 @@ const (
 	minBacklogBytes = 16 << 10
 )
 
-// backlog lists the connections that hold a large request or response body, oldest first. It is guarded by
-// listener.mu.
+// backlog lists the connections that hold a large request or response body. It is guarded by listener.mu.
 type backlog struct {
-	conns list.List // of *conn
+	conns ratelimit.EvictionQueue[*conn]
 	bytes int
 }
 
@@ -33,15 +30,15 @@ type backlogEntry struct {
 	shared bool // the response body is shared, so it uses no extra memory
 	left   int  // unwritten response bytes; only the connection's goroutine uses shared and left
 
-	bytes   int           // guarded by listener.mu, as is element
-	element *list.Element // nil if the connection is not in the backlog
+	bytes   int                     // guarded by listener.mu, as is element
+	element *ratelimit.Entry[*conn] // nil if the connection is not in the backlog
 }
 
 // SetBuffered records how many bytes of a streamed request body the route holds in memory, so that they count
 // toward the limit for stalled clients until Conn.MarkBusy.
 func (x *Exchange) SetBuffered(bytes int) { x.Ctx.Conn().(*conn).setBacklog(bytes) }
 
-// setBacklog records how many bytes c has buffered, and evicts the oldest connections if the total exceeds
+// setBacklog records how many bytes c has buffered, and evicts connections if the total exceeds
 // maxBacklog.
 func (c *conn) setBacklog(bytes int) {
 	if bytes < minBacklogBytes {
@@ -54,11 +51,11 @@ func (c *conn) setBacklog(bytes int) {
 		return
 	}
 	if c.backlog.element == nil {
-		c.backlog.bytes, c.backlog.element = 0, l.backlog.conns.PushBack(c)
+		c.backlog.bytes, c.backlog.element = 0, l.backlog.conns.Add(c, c.prefix)
 	}
 	l.backlog.bytes, c.backlog.bytes = l.backlog.bytes+bytes-c.backlog.bytes, bytes
-	for l.backlog.bytes > maxBacklog && l.backlog.conns.Len() > 1 {
-		l.evictLocked(l.backlog.conns.Front().Value.(*conn))
+	for l.backlog.bytes > maxBacklog && l.backlog.bytes > bytes { // A single body may exceed the limit.
+		l.evict(l.backlog.conns.Next())
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"kith/actors/entity"
+	"kith/actors/limiter"
 	"kith/gateway/auth"
 	"kith/gateway/ratelimit"
 )
@@ -62,21 +63,21 @@ func (s *Server) run(x *Exchange, req proto.Message, size int) (proto.Message, *
 // await submits a call and blocks until its result is durable or CallTimeout expires. size is the
 // request's memory use in bytes.
 func (s *Server) await(c *entity.Call, size int) (proto.Message, *Problem) {
-	return s.awaitFor(ratelimit.UserOf(c.Caller), c, size)
+	return s.awaitFor(ratelimit.UserOf(c.Caller), limiter.PartyOf(c.Caller), c, size)
 }
 
-// awaitFor is like await, but charges the call to user instead of its caller.
-func (s *Server) awaitFor(user ratelimit.User, c *entity.Call, size int) (proto.Message, *Problem) {
+// awaitFor is like await, but charges the call's cost to user, and its memory to party.
+func (s *Server) awaitFor(user ratelimit.User, party limiter.Party, c *entity.Call, size int) (proto.Message, *Problem) {
 	if refused := s.requests.TakeLookup(c, s.policy(c.Caller.Tenant), s.now); refused != nil {
 		return nil, ProblemOf(refused)
 	}
-	size += c.Method.ReservedBytes
-	if refused := s.requests.ReserveMemory(user, size); refused != nil {
+	memory, refused := s.requests.ReserveMemory(party, size+c.Method.ReservedBytes)
+	if refused != nil {
 		return nil, ProblemOf(refused)
 	}
 	done := make(chan entity.Result, 1) // Buffered so that the send does not block after a timeout.
 	s.submitter.Submit(c, func(r entity.Result) {
-		s.requests.ReleaseMemory(user, size)
+		memory.Release()
 		s.requests.Charge(user.ForMethod(c.Method), s.policy(c.Caller.Tenant), r, s.now)
 		done <- r
 	})
@@ -118,7 +119,7 @@ func (r *route) applyIdempotencyKey(h *fasthttp.RequestHeader, req proto.Message
 // count toward the caller's rate limit. The method may be internal, so never let a client choose it. Call
 // is safe for concurrent use.
 func (x *Exchange) Call(req proto.Message) (proto.Message, *Problem) {
-	return x.call(ratelimit.UserOf(x.Caller), req)
+	return x.call(ratelimit.UserOf(x.Caller), limiter.PartyOf(x.Caller), req)
 }
 
 // CallLimited is like Call, but counts as one request toward the rate limit of bucket instead of the
@@ -131,13 +132,13 @@ func (x *Exchange) CallLimited(bucket ratelimit.User, req proto.Message) (proto.
 	if wait := x.server.requests.Take(bucket, p, x.server.now()); wait > 0 {
 		return nil, TooManyRequests(wait)
 	}
-	return x.call(bucket, req)
+	return x.call(bucket, limiter.Party{Tenant: bucket.Tenant, Account: bucket.Number}, req)
 }
 
-func (x *Exchange) call(bucket ratelimit.User, req proto.Message) (proto.Message, *Problem) {
+func (x *Exchange) call(bucket ratelimit.User, party limiter.Party, req proto.Message) (proto.Message, *Problem) {
 	c, refused := x.server.registry.NewInternalCall(x.Caller, req)
 	if refused != nil {
 		return nil, ProblemOf(refused)
 	}
-	return x.server.awaitFor(bucket, c, 0)
+	return x.server.awaitFor(bucket, party, c, 0)
 }

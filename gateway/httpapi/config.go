@@ -35,7 +35,8 @@ type Config struct {
 	// large bodies share another 64 MiB. Default: 2,048.
 	MaxConns int `toml:"max_conns"`
 	// MaxConnsPerIP limits the connections with a request in progress from one IPv4 address or IPv6 /64
-	// network, also behind a trusted proxy. Further requests get status 429. Default: 200.
+	// network, also behind a trusted proxy. An IPv6 /48 network gets four times as many. Further requests get
+	// status 429. Default: 200.
 	MaxConnsPerIP int `toml:"max_conns_per_ip"`
 
 	// Origins lists the origins allowed by CORS, such as "https://app.example.com", or "*" for all.

@@ -14,6 +14,7 @@ import (
 	"github.com/valyala/fasthttp"
 
 	"kith/actors/entity"
+	"kith/actors/limiter"
 	"kith/actors/pb"
 	"kith/actors/policy"
 	"kith/gateway/auth"
@@ -42,7 +43,8 @@ type Exchange struct {
 	scopes  []pb.Op_Scope   // the server key's scopes
 	begun   bool            // a command was submitted and may have taken effect
 
-	clientSlot netip.Prefix // the address that withClientLimit has charged, if any
+	clientSlot netip.Prefix  // the address that withClientLimit has charged, if any
+	share      limiter.Lease // see ChargeConnection
 }
 
 // Header returns the value of a request header, or "".

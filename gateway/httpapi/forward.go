@@ -21,17 +21,20 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"kith/actors/entity"
+	"kith/actors/limiter"
 	"kith/gateway/ratelimit"
 )
 
 // A Forwarder is the HTTP server of a cluster's gateway. It passes each request on to a node, which applies
-// all limits on requests. The Forwarder limits only connections: one is evictable unless it waits for a node.
+// all limits on requests. The Forwarder limits only connections: one is evictable unless it waits for a node,
+// and fits its network's share.
 type Forwarder struct {
 	cfg         Config
 	server      *http.Server
 	proxy       *httputil.ReverseProxy
 	transport   *http.Transport
 	connMetrics connMetrics
+	busy        *limiter.Pool // the connections that are protected from eviction
 }
 
 const (
@@ -52,6 +55,7 @@ type (
 // one client's IP address.
 func NewForwarder(cfg Config, dial func(ctx context.Context, client netip.Addr) (net.Conn, error), metrics prometheus.Registerer) (f *Forwarder, err error) {
 	f, discard := &Forwarder{cfg: cfg}, log.New(io.Discard, "", 0) // Errors can contain URLs, and therefore tokens.
+	f.busy = limiter.NewTenantPool(busyConfig(cfg.MaxConns))       // A gateway cannot tell the tenants of requests apart.
 	f.transport = &http.Transport{
 		DisableCompression: true, MaxIdleConns: maxIdleTunnels, MaxIdleConnsPerHost: maxIdlePerClient, IdleConnTimeout: tunnelIdleTimeout,
 		DialContext: func(ctx context.Context, _, addr string) (net.Conn, error) {
@@ -107,7 +111,7 @@ func (f *Forwarder) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		returnToLoop(w, r, origin)
 		return
 	}
-	state := &forwarding{conn: c}
+	state := &forwarding{conn: c, share: f.busy.EmptyLease(ratelimit.VisitorOf(0, f.clientOf(r)))}
 	defer state.allowEviction()
 	r = r.Clone(context.WithValue(r.Context(), requestKey{}, state))
 	r.Header.Del("Upgrade")
@@ -139,13 +143,18 @@ func returnToLoop(w http.ResponseWriter, r *http.Request, origin upgradable) {
 // rewrite uses the client's IP address as the URL's host, by which the transport pools connections. The Host
 // header is unchanged.
 func (f *Forwarder) rewrite(r *httputil.ProxyRequest) {
-	c := connOf(r.In)
-	client := ratelimit.PeerOf(c.RemoteAddr())
-	if c.proxied {
-		client = cmp.Or(f.cfg.Proxies.Client(strings.Join(r.In.Header.Values("X-Forwarded-For"), ",")), client)
-	}
+	client := f.clientOf(r.In)
 	r.Out.URL.Scheme, r.Out.URL.Host, r.Out.URL.RawQuery = "http", netip.AddrPortFrom(client, 80).String(), r.In.URL.RawQuery
 	r.Out.Header.Set("X-Forwarded-For", client.String()) // Some routes are only for requests that no proxy has forwarded.
+}
+
+func (f *Forwarder) clientOf(r *http.Request) netip.Addr {
+	c := connOf(r)
+	peer := ratelimit.PeerOf(c.RemoteAddr())
+	if !c.proxied {
+		return peer
+	}
+	return cmp.Or(f.cfg.Proxies.Client(strings.Join(r.Header.Values("X-Forwarded-For"), ",")), peer)
 }
 
 // writeError responds to a request that got no response from a node.
@@ -171,8 +180,9 @@ func (f *Forwarder) writeError(w http.ResponseWriter, _ *http.Request, err error
 type forwarding struct {
 	conn *conn
 
-	mu       sync.Mutex // guards answered
+	mu       sync.Mutex // guards the fields below
 	answered bool
+	share    limiter.Lease
 }
 
 func forwardingOf(r *http.Request) *forwarding { return r.Context().Value(requestKey{}).(*forwarding) }
@@ -180,7 +190,10 @@ func forwardingOf(r *http.Request) *forwarding { return r.Context().Value(reques
 func (f *forwarding) preventEviction() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if !f.answered {
+	if f.answered {
+		return
+	}
+	if err := f.share.Resize(1); err == nil {
 		f.conn.MarkBusy()
 	}
 }
@@ -189,6 +202,7 @@ func (f *forwarding) allowEviction() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.answered = true
+	f.share.Release()
 	f.conn.MarkIdle()
 }
 

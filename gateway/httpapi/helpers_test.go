@@ -21,6 +21,7 @@ import (
 	"kith/actors/feature"
 	"kith/actors/pb"
 	"kith/actors/policy"
+	"kith/actors/tenancy"
 	"kith/gateway/auth"
 	"kith/gateway/ratelimit"
 )
@@ -165,7 +166,7 @@ func prepare(tb testing.TB, change func(*Config)) *fixture {
 	}
 	dev, _ := policy.Profile("dev")
 	fx := &fixture{
-		node: &fakeNode{}, metrics: prometheus.NewRegistry(), requests: ratelimit.NewRequests(), log: &syncBuffer{}, key: key,
+		node: &fakeNode{}, metrics: prometheus.NewRegistry(), requests: ratelimit.NewRequests(new(tenancy.Registry)), log: &syncBuffer{}, key: key,
 		served: make(chan error, 1), policy: dev, clock: time.Now(),
 	}
 	tenants := map[string]*auth.Tenant{

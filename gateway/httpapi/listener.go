@@ -182,7 +182,7 @@ type conn struct {
 	inspector requestInspector        // inspects the current request
 	evictable *ratelimit.Entry[*conn] // in listener.evictable; nil while protected by MarkBusy
 	unread    atomic.Bool             // the peer may be sending data that will not be read
-	longPoll  LongPollBudget          // if set, the connection counts toward it instead of the listener's limits
+	longPoll  func()                  // frees the connection's slot in a LongPollBudget; if set, the listener's limits do not apply
 	backlog   backlogEntry
 	once      sync.Once
 }

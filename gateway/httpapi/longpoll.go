@@ -1,28 +1,32 @@
 package httpapi
 
-// A LongPollBudget limits the number of waiting requests. Its methods must not block.
+import "kith/actors/limiter"
+
+// A LongPollBudget limits the number of waiting requests.
 type LongPollBudget interface {
-	// AcquireLongPoll reserves a slot, or returns false if there is none.
-	AcquireLongPoll() bool
-	// ReleaseLongPoll frees a reserved slot.
-	ReleaseLongPoll()
+	// AcquireLongPoll reserves a slot for a party, or returns false if there is none. Neither it nor release may block.
+	AcquireLongPoll(party limiter.Party) (release func(), ok bool)
 }
 
 // BeginLongPoll counts the request's connection toward budget instead of Config.MaxConns and
 // Config.MaxConnsPerIP, so that waiting requests cannot lock out other requests. It returns false if the
-// budget is exhausted. The route must limit the long polls of each caller, and call EndLongPoll before it
-// returns.
-func (x *Exchange) BeginLongPoll(budget LongPollBudget) bool {
+// party has used up its share of the budget. The route must call EndLongPoll before it returns.
+func (x *Exchange) BeginLongPoll(budget LongPollBudget, party limiter.Party) bool {
 	c := x.Ctx.Conn().(*conn)
 	c.MarkBusy()
 	l := c.listener
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if _, open := l.conns[c]; !open || !budget.AcquireLongPoll() {
+	if _, open := l.conns[c]; !open {
 		return false
 	}
-	c.longPoll = budget
+	release, ok := budget.AcquireLongPoll(party)
+	if !ok {
+		return false
+	}
+	c.longPoll = release
 	l.longPolls++
+	x.share.Release()
 	x.releaseClientSlot()
 	return true
 }
@@ -44,7 +48,7 @@ func (x *Exchange) EndLongPoll() {
 
 // releaseLongPoll frees c's slot in its long poll budget. The caller holds mu.
 func (l *listener) releaseLongPoll(c *conn) {
-	c.longPoll.ReleaseLongPoll()
+	c.longPoll()
 	c.longPoll = nil
 	l.longPolls--
 }

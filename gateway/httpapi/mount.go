@@ -18,7 +18,8 @@ import (
 //  1. Middleware, if set.
 //  2. Authentication, if Rules is set.
 //  3. Reading the body, if MaxBodyBytes is set.
-//  4. The tenant's rate limit per user, if step 1 or 2 has set Exchange.Caller.
+//  4. The tenant's rate limit per user, if step 1 or 2 has set Exchange.Caller. The request then counts toward
+//     the share of connections of its caller, or else of its network.
 //  5. The checks for signed-out devices and unmet requirements, if Rules is set.
 //  6. Serve. If Exchange.Caller is then a user, the request counts as use of their account.
 //
@@ -98,7 +99,7 @@ func (s *Server) newRoute(r Route, rules *entity.Method) *route {
 	if authenticated {
 		chain = s.withRegistration(chain)
 	}
-	chain = s.withRateLimit(chain)
+	chain = s.withRateLimit(withConnectionShare(chain))
 	if r.MaxBodyBytes > 0 {
 		chain = s.withBody(chain)
 	}

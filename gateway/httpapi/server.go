@@ -18,6 +18,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/invoke"
+	"kith/actors/limiter"
 	"kith/actors/policy"
 	"kith/gateway/activity"
 	"kith/gateway/ratelimit"
@@ -53,6 +54,7 @@ type Server struct {
 	policy       func(entity.Tenant) *policy.Policy
 	requests     *ratelimit.Requests
 	clients      *ratelimit.Addresses // counts the requests in progress
+	busy         *limiter.Pool        // see ChargeConnection
 	now          func() time.Time
 	log          *slog.Logger
 
@@ -97,6 +99,7 @@ func New(cfg Config, deps Deps) (*Server, error) {
 	s.ctx, s.cancel = context.WithCancelCause(context.Background())
 	s.chain = s.withMetrics(s.withProblems(s.WithRecovery(s.withHeaders(s.withFramingCheck(s.withUpgrade(s.withRoute(s.withClientLimit(s.withCORS(s.dispatch)))))))))
 	s.clients = ratelimit.NewAddresses(s.cfg.MaxConnsPerIP)
+	s.busy = s.requests.Tenants.Limiter().NewPool(busyConfig(s.cfg.MaxConns))
 	s.base = newBaseServer(s.settings(), limits{s.cfg.MaxConns, s.cfg.Proxies}, m.connMetrics)
 	return s, nil
 }

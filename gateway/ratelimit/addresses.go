@@ -3,12 +3,19 @@ package ratelimit
 import (
 	"net"
 	"net/netip"
+	"slices"
 	"sync"
 
 	"kith/actors/entity"
+	"kith/actors/limiter"
 )
 
-// Addresses limits the number of open connections per IP address. It is safe for concurrent use.
+// siteFactor is how many times the limit of one address an IPv6 /48 network gets. A rented server can have a whole
+// /48, but so can a university or a mobile carrier's cell.
+const siteFactor = 4
+
+// Addresses limits the number of open connections per IP address, and per IPv6 /48 network. It is safe for concurrent
+// use.
 type Addresses struct {
 	limit int // connections allowed per address
 
@@ -21,18 +28,18 @@ func NewAddresses(most int) *Addresses {
 	return &Addresses{limit: most, open: map[netip.Prefix]int{}}
 }
 
-// Take reserves a connection slot for p and reports whether it succeeded. It always succeeds for the zero
-// Prefix.
+// Take reserves a connection slot for p, which must come from AddressOf, and reports whether it succeeded. It always
+// succeeds for the zero Prefix.
 func (a *Addresses) Take(p netip.Prefix) bool {
 	if !p.IsValid() {
 		return true
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if a.open[p] >= a.limit {
+	if a.open[p] >= a.limit || a.open[networkOf(p)] >= siteFactor*a.limit {
 		return false
 	}
-	a.open[p]++
+	a.add(p, 1)
 	return true
 }
 
@@ -43,8 +50,16 @@ func (a *Addresses) Release(p netip.Prefix) {
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if a.open[p]--; a.open[p] <= 0 {
-		delete(a.open, p)
+	a.add(p, -1)
+}
+
+// add changes the counts of an address and of its network. a.mu must be held.
+func (a *Addresses) add(address netip.Prefix, change int) {
+	for _, p := range slices.Compact([]netip.Prefix{address, networkOf(address)}) {
+		a.open[p] += change
+		if a.open[p] <= 0 {
+			delete(a.open, p)
+		}
 	}
 }
 
@@ -57,8 +72,8 @@ func PeerOf(peer net.Addr) netip.Addr {
 	return tcp.AddrPort().Addr().Unmap().WithZone("")
 }
 
-// AddressOf returns the rate limit key for ip: the address itself for IPv4, or its /64 network for IPv6,
-// since one customer usually controls a whole /64. It returns the zero Prefix for the zero Addr.
+// AddressOf returns the key of ip in Addresses: the address itself for IPv4, or its /64 network for IPv6,
+// since one device usually controls a whole /64. It returns the zero Prefix for the zero Addr.
 func AddressOf(ip netip.Addr) netip.Prefix {
 	if !ip.IsValid() {
 		return netip.Prefix{}
@@ -71,13 +86,18 @@ func AddressOf(ip netip.Addr) netip.Prefix {
 }
 
 // SiteOf is like AddressOf, but groups IPv6 addresses by /48, the largest usual allocation to one
-// customer.
+// customer. Use it as the key of a rate limit.
 func SiteOf(ip netip.Addr) netip.Prefix { return networkOf(AddressOf(ip.Unmap())) }
 
 // AnonymousCaller returns the caller for unauthenticated queries from ip. Queries are scheduled fairly per
 // caller, so one address cannot starve other addresses.
 func AnonymousCaller(t entity.Tenant, ip netip.Addr) entity.Caller {
-	return entity.Caller{Tenant: t, Number: entity.UserNumber(t, "address "+AddressOf(ip).String())}
+	return entity.Caller{Tenant: t, Number: entity.UserNumber(t, "address "+SiteOf(ip).String())}
+}
+
+// VisitorOf returns the party of a client that is not signed in. t is 0 if the tenant is not known.
+func VisitorOf(t entity.Tenant, ip netip.Addr) limiter.Party {
+	return limiter.PartyOf(AnonymousCaller(t, ip))
 }
 
 // IsLoopback reports whether host is "localhost" or a loopback IP address.

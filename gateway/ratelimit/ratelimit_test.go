@@ -1,13 +1,16 @@
 package ratelimit
 
 import (
+	"fmt"
 	"net"
 	"net/netip"
 	"testing"
 	"time"
 
 	"kith/actors/entity"
+	"kith/actors/limiter"
 	"kith/actors/policy"
+	"kith/actors/tenancy"
 )
 
 // oneASecond is a policy with a burst of 3.
@@ -35,7 +38,7 @@ func TestRequests_EnforcesRate(t *testing.T) {
 		{time.Hour, 1, 0}, {time.Hour, 1, 0}, {time.Hour, 1, 0}, // After a pause there are never more tokens than the burst.
 		{time.Hour, 1, time.Second},
 	}
-	l := NewRequests()
+	l := NewRequests(new(tenancy.Registry))
 	for i, s := range steps {
 		if got := l.Take(User{1, s.user}, p, start.Add(s.at)); got != s.wait {
 			t.Errorf("step %d: wait = %v, want %v", i, got, s.wait)
@@ -120,47 +123,38 @@ func TestAddresses_LimitsConnections(t *testing.T) {
 	}
 }
 
+func TestAddresses_LimitsIPv6Site(t *testing.T) {
+	a := NewAddresses(2)
+	taken := 0
+	for i := range 100 {
+		if a.Take(AddressOf(netip.MustParseAddr(fmt.Sprintf("2001:db8:0:%x::1", i)))) {
+			taken++
+		}
+	}
+	if taken != 2*siteFactor {
+		t.Errorf("one /48 network got %d connections, want %d", taken, 2*siteFactor)
+	}
+	if !a.Take(AddressOf(netip.MustParseAddr("2001:db8:1::1"))) {
+		t.Error("another /48 network was refused")
+	}
+}
+
 func TestRequests_LimitsMemory(t *testing.T) {
-	const part = MaxInFlightBytesPerUser / 4
-	r := NewRequests()
-	code := func(u uint64) entity.Code {
-		if err := r.ReserveMemory(User{1, u}, part); err != nil {
-			return err.Code
-		}
-		return 0
+	r := NewRequests(new(tenancy.Registry))
+	ann, bob := limiter.Party{Tenant: 1, Account: 1}, limiter.Party{Tenant: 1, Account: 2}
+	lease, err := r.ReserveMemory(ann, MaxInFlightBytesPerUser)
+	if err != nil {
+		t.Fatal(err)
 	}
-	for range 4 {
-		if c := code(1); c != 0 {
-			t.Fatalf("a user who holds little is refused: %v", c)
-		}
+	if _, err := r.ReserveMemory(ann, 0); err != errTooManyRequestsInFlight {
+		t.Errorf("a user who holds too much gets %v, want %v", err, errTooManyRequestsInFlight)
 	}
-	if c := code(1); c != entity.Exhausted {
-		t.Errorf("a user who holds too much gets %v, want exhausted", c)
+	if _, err := r.ReserveMemory(bob, 0); err != nil {
+		t.Errorf("another user gets %v", err)
 	}
-	if c := code(2); c != 0 {
-		t.Errorf("another user gets %v", c)
-	}
-	r.ReleaseMemory(User{1, 1}, part)
-	if c := code(1); c != 0 {
-		t.Errorf("a user whose request was answered gets %v", c)
-	}
-	held := 5
-	for u := uint64(3); held < MaxInFlightBytes/part; u++ {
-		if c := code(u); c != 0 {
-			t.Fatalf("while %d parts are held, user %d gets %v", held, u, c)
-		}
-		held++
-	}
-	if c := code(1000); c != entity.Overloaded {
-		t.Errorf("above the limit for all users, a user gets %v, want overloaded", c)
-	}
-	for u := range r.memory.users {
-		for user, bytes := range r.memory.users[u].bytes {
-			r.ReleaseMemory(user, bytes)
-		}
-	}
-	if all := r.memory.all.Load(); all != 0 {
-		t.Errorf("%d bytes are still counted after all requests ended", all)
+	lease.Release()
+	if _, err := r.ReserveMemory(ann, 0); err != nil {
+		t.Errorf("a user whose request was answered gets %v", err)
 	}
 }
 
@@ -169,7 +163,7 @@ func TestRequests_ChargesForCost(t *testing.T) {
 	start := time.Unix(1_700_000_000, 0)
 	now := func() time.Time { return start }
 	p := oneASecond()
-	l := NewRequests()
+	l := NewRequests(new(tenancy.Registry))
 	for _, c := range []struct {
 		rows, bytes int
 		wait        time.Duration
@@ -195,7 +189,7 @@ func TestRequests_ChargesPerMessage(t *testing.T) {
 	for done, waits := range map[entity.Result]bool{
 		{Effects: 3, Written: 50_000, Took: freeTime}: false, {Effects: 100}: true, {Written: 240_000}: true, {Took: 100 * time.Millisecond}: true,
 	} {
-		l, p := NewRequests(), oneASecond()
+		l, p := NewRequests(new(tenancy.Registry)), oneASecond()
 		for range 3 {
 			l.Charge(User{1, 1}, p, done, now)
 		}

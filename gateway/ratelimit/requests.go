@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"kith/actors/entity"
+	"kith/actors/limiter"
 	"kith/actors/policy"
 	"kith/actors/tenancy"
 )
@@ -113,16 +114,19 @@ const (
 // Requests limits each user to their tenant's request rate with a token bucket, over all of
 // their connections and all protocols. It is safe for concurrent use.
 type Requests struct {
-	// Tenants holds the tenants whose usage is metered and limited. Set it before the first request.
+	// Tenants holds the tenants whose usage is metered and limited.
 	Tenants *tenancy.Registry
 
 	buckets, lookups, hidden, files Buckets[User]
-	memory                          memoryUsage
+	memory                          *limiter.Pool
 }
 
 // NewRequests returns a rate limiter whose buckets are all full.
-func NewRequests() *Requests {
-	return &Requests{Tenants: new(tenancy.Registry), buckets: NewBuckets[User](), lookups: NewBuckets[User](), hidden: NewBuckets[User](), files: NewBuckets[User]()}
+func NewRequests(tenants *tenancy.Registry) *Requests {
+	return &Requests{
+		Tenants: tenants, memory: tenants.Limiter().NewPool(memoryConfig),
+		buckets: NewBuckets[User](), lookups: NewBuckets[User](), hidden: NewBuckets[User](), files: NewBuckets[User](),
+	}
 }
 
 // Take consumes one token from u's bucket and returns zero. If the bucket is empty, it returns the time

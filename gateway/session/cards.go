@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"kith/actors/entity"
+	"kith/actors/limiter"
 	"kith/actors/pb"
 )
 
@@ -33,9 +34,6 @@ const (
 	// maxCardSubscriptions limits the total number of card subscriptions, which caps their memory at about
 	// 100 MB.
 	maxCardSubscriptions = 1 << 19
-	// maxFollowedWhenBusy is the per-user subscription limit once half of maxCardSubscriptions is in use,
-	// so that a few accounts cannot exhaust the rest. It is enough for one screen of users.
-	maxFollowedWhenBusy = 100
 	// maxCardQueries limits concurrent background refreshes. They share the host's queues with client
 	// queries, which a burst of changes must not crowd out.
 	maxCardQueries = 8
@@ -48,8 +46,9 @@ const (
 type cardTracker struct {
 	method *entity.Method // People.Get, or nil if it is not registered
 	seed   maphash.Seed
-	count  atomic.Int64 // total subscriptions; lets callers skip mu when there are none
-	next   atomic.Int64 // earliest start of the next round, in Unix milliseconds
+	pool   *limiter.Pool // of subscriptions
+	count  atomic.Int64  // total subscriptions; lets callers skip mu when there are none
+	next   atomic.Int64  // earliest start of the next round, in Unix milliseconds
 
 	mu       sync.Mutex // guards the fields below and all viewers; held for under 0.1 ms
 	viewers  map[userKey]*viewer
@@ -66,6 +65,7 @@ type cardTracker struct {
 type viewer struct {
 	caller   entity.Caller
 	follows  map[uint64]*cardSubscription // keyed by the card owner's number
+	share    limiter.Lease                // one unit for each of follows
 	stale    []*cardSubscription          // subscriptions that need a refresh
 	waiting  int                          // number of pending subscribe commands
 	inFlight bool                         // a query is in progress
@@ -97,7 +97,8 @@ type pendingSubscribe struct {
 	recovered bool   // the client asked to recover
 }
 
-func (t *cardTracker) init(r *entity.Registry) error {
+func (t *cardTracker) init(r *entity.Registry, limits *limiter.Limiter) error {
+	t.pool = limits.NewPool(limiter.Config{Name: "user_subscriptions", Capacity: maxCardSubscriptions, ErrFull: errUserSubscriptionsFull})
 	t.seed = maphash.MakeSeed()
 	t.viewers, t.of, t.changed = map[userKey]*viewer{}, map[userKey][]*cardSubscription{}, map[userKey]struct{}{}
 	if ref, _ := r.ParseChannel(1, personChannel); ref.Kind != pb.Kind_KIND_UNSPECIFIED {
@@ -121,6 +122,7 @@ func (t *cardTracker) add(w pendingSubscribe, user string, via uint64) (*viewer,
 	by := t.viewers[me]
 	if by == nil {
 		by = &viewer{caller: w.session.caller, follows: map[uint64]*cardSubscription{}}
+		by.share = t.pool.EmptyLease(limiter.PartyOf(by.caller))
 	}
 	f := by.follows[person.number]
 	switch {
@@ -131,9 +133,10 @@ func (t *cardTracker) add(w pendingSubscribe, user string, via uint64) (*viewer,
 		return nil, errTooManyUserSubscriptions
 	case len(t.of[person]) >= maxViewers:
 		return nil, errUserHasTooManySubscribers
-	case t.count.Load() >= maxCardSubscriptions, t.count.Load() >= maxCardSubscriptions/2 && len(by.follows) >= maxFollowedWhenBusy:
-		return nil, errUserSubscriptionsFull
 	default:
+		if err := by.share.Resize(int64(len(by.follows) + 1)); err != nil {
+			return nil, entity.Public(err)
+		}
 		f = &cardSubscription{by: by, user: user}
 		t.viewers[me], by.follows[person.number] = by, f
 		t.of[person] = append(t.of[person], f)
@@ -217,6 +220,7 @@ func (t *cardTracker) removeSession(s *Session, f *cardSubscription) (waits []ui
 func (t *cardTracker) drop(f *cardSubscription) {
 	person := f.person()
 	delete(f.by.follows, person.number)
+	_ = f.by.share.Resize(int64(len(f.by.follows))) // Shrinking cannot fail.
 	if len(f.by.follows) == 0 {
 		delete(t.viewers, keyOf(f.by.caller))
 	}

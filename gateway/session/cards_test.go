@@ -427,12 +427,11 @@ func TestCards_QueriesPerRoundAreLimited(t *testing.T) {
 
 func TestCards_HeavyViewersLeaveCapacity(t *testing.T) {
 	n := newCardFixture(t)
+	n.hub.cards.pool.SetCapacity(16)
 	eve := n.signedIn("eve")
-	for i := range maxFollowedWhenBusy {
+	for i := range 16 {
 		eve.watch(fmt.Sprint("p:user", i))
 	}
-	n.hub.cards.count.Add(maxCardSubscriptions / 2)
-	defer n.hub.cards.count.Add(-maxCardSubscriptions / 2)
-	expect(t, eve.watch("p:bob"), "refused p:bob 503")
+	expect(t, eve.watch("p:bob"), "refused p:bob 429")
 	expect(t, n.signedIn("ann").watch("p:bob"), "following p:bob bob false")
 }

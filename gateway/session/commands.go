@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"kith/actors/entity"
+	"kith/actors/limiter"
 	"kith/actors/pb"
 	"kith/actors/policy"
 	"kith/gateway/auth"
@@ -327,16 +328,16 @@ func (s *Session) appendResult(dst []byte, id uint32, m *entity.Method, reply pr
 
 // submit reserves size bytes of request memory, submits the call and records its latency.
 func (s *Session) submit(c *entity.Call, size int, done func(entity.Result)) {
-	h, user := s.hub, ratelimit.UserOf(c.Caller)
-	size += c.Method.ReservedBytes
-	if refused := h.Requests.ReserveMemory(user, size); refused != nil {
+	h := s.hub
+	memory, refused := h.Requests.ReserveMemory(limiter.PartyOf(c.Caller), size+c.Method.ReservedBytes)
+	if refused != nil {
 		done(entity.Result{Err: refused})
 		return
 	}
 	begin := h.Now()
 	h.backend.Submit(c, func(r entity.Result) {
 		defer s.recoverPanic()
-		h.Requests.ReleaseMemory(user, size)
+		memory.Release()
 		h.metrics.observeLatency(c.Method, h.Now().Sub(begin))
 		done(r)
 	})

@@ -3,12 +3,14 @@ package session
 import (
 	"cmp"
 	"log/slog"
+	"net/netip"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
 	"kith/actors/entity"
 	"kith/actors/policy"
+	"kith/actors/tenancy"
 	"kith/gateway/activity"
 	"kith/gateway/auth"
 	"kith/gateway/ratelimit"
@@ -36,9 +38,10 @@ type Backend interface {
 	Policy(t entity.Tenant) *policy.Policy
 }
 
-// A Verifier checks a token, and returns its caller and how long it is valid.
+// A Verifier checks a token, and returns its caller and how long it is valid. from is the client's address, or the
+// zero Addr if it is unknown.
 type Verifier interface {
-	Verify(token string) (entity.Caller, auth.Lease, *entity.Error)
+	Verify(token string, from netip.Addr) (entity.Caller, auth.Lease, *entity.Error)
 }
 
 // A RemoteVerifier is a Verifier that can return auth.ErrSecretWithheld.
@@ -55,6 +58,12 @@ type Conn interface {
 	// Write writes or buffers b, and returns the total number of bytes that the socket has not yet
 	// accepted. It is called only by Flush, possibly with an empty b. It must not retain b.
 	Write(b []byte) (unsent int)
+}
+
+// A RemoteConn is a Conn that knows its client's address.
+type RemoteConn interface {
+	// ClientIP returns the address, or the zero Addr if a proxy has not reported it. It is called from any goroutine.
+	ClientIP() netip.Addr
 }
 
 // A Flusher wakes the event loops, so that they write the data that sessions have queued.
@@ -110,7 +119,7 @@ func (c Config) withDefaults() Config {
 		c.Metrics = prometheus.NewRegistry()
 	}
 	if c.Requests == nil {
-		c.Requests = ratelimit.NewRequests()
+		c.Requests = ratelimit.NewRequests(new(tenancy.Registry))
 	}
 	c.AuthTimeout = cmp.Or(c.AuthTimeout, defaultAuthTimeout)
 	c.PresenceDelay = cmp.Or(c.PresenceDelay, defaultPresenceDelay)

@@ -3,6 +3,7 @@ package session
 import (
 	"encoding/json"
 	"math/rand/v2"
+	"net/netip"
 	"slices"
 	"strconv"
 	"strings"
@@ -11,6 +12,7 @@ import (
 	"github.com/centrifugal/protocol"
 
 	"kith/actors/entity"
+	"kith/actors/limiter"
 	"kith/actors/pb"
 	"kith/actors/policy"
 	"kith/gateway/auth"
@@ -54,7 +56,11 @@ func (s *Session) connect(cmd *protocol.Command) {
 
 // verify checks a command's token, and passes the result to then. On a gateway, that may happen later.
 func (s *Session) verify(cmd *protocol.Command, token string, then func(*protocol.Command, entity.Caller, auth.Lease, *entity.Error)) {
-	caller, lease, err := s.hub.verifier.Verify(token)
+	var from netip.Addr
+	if conn, ok := s.conn.(RemoteConn); ok {
+		from = conn.ClientIP()
+	}
+	caller, lease, err := s.hub.verifier.Verify(token, from)
 	if err != auth.ErrSecretWithheld {
 		then(cmd, caller, lease, err)
 		return
@@ -209,7 +215,7 @@ func (s *Session) refuseToken(id uint32, err *entity.Error) {
 // onRegistered handles the result of Devices.Connect.
 func (a *connectAttempt) onRegistered(r entity.Result) {
 	if r.Err == nil { // An earlier check would admit all clients that connect at the same time.
-		r.Err = a.hub.Requests.AdmitConnection(a.caller.Tenant)
+		r.Err = a.admit()
 	}
 	if r.Err != nil {
 		if !a.endIfSignedOut(r.Err) {
@@ -229,6 +235,22 @@ func (a *connectAttempt) onRegistered(r entity.Result) {
 		tooMany.Disconnect(TooManySessions)
 	}
 	a.hub.backend.InitialPositions(a.caller, a.gone, a.clientPositions(), a.onInitialPositions)
+}
+
+// admit applies the tenant's connection quota, and charges the session to the tenant's share of the node's
+// connections until it leaves the hub. Accounts have max_sessions instead of a share.
+func (a *connectAttempt) admit() *entity.Error {
+	if err := a.hub.Requests.AdmitConnection(a.caller.Tenant); err != nil {
+		return err
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.state != connecting {
+		return nil
+	}
+	lease, err := a.hub.connections.Take(limiter.Party{Tenant: a.caller.Tenant}, 1)
+	a.slot = lease
+	return entity.Public(err)
 }
 
 // clientPositions returns the last seq that the client claims to have received in each log.

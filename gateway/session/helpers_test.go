@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"net/netip"
 	"slices"
 	"strings"
 	"sync"
@@ -76,7 +77,7 @@ func newFixture(t testing.TB, configure ...func(*Config)) *fixture {
 }
 
 // Verify accepts tokens of the form "tenant user device [seconds]".
-func (fx *fixture) Verify(token string) (entity.Caller, auth.Lease, *entity.Error) {
+func (fx *fixture) Verify(token string, _ netip.Addr) (entity.Caller, auth.Lease, *entity.Error) {
 	var tenant entity.Tenant
 	var user, device string
 	life := 3600

@@ -2,11 +2,13 @@ package session
 
 import (
 	"errors"
+	"math"
 	"slices"
 	"sync"
 	"sync/atomic"
 
 	"kith/actors/entity"
+	"kith/actors/limiter"
 	"kith/actors/pb"
 	"kith/gateway/wire"
 )
@@ -26,7 +28,8 @@ type Hub struct {
 	presence    presenceReporter
 	cards       cardTracker
 	remote      remotePresence
-	count       atomic.Int64 // number of sessions in users
+	count       atomic.Int64  // number of sessions in users
+	connections *limiter.Pool // see SetMaxConnections
 	epochs      epochCache
 	signOuts    [signOutCounters]atomic.Uint32
 	metrics     *metrics
@@ -66,7 +69,9 @@ func NewHub(cfg Config) (*Hub, error) {
 	if err := h.presence.init(h.Registry); err != nil {
 		return nil, err
 	}
-	if err := h.cards.init(h.Registry); err != nil {
+	limits := h.Requests.Tenants.Limiter()
+	h.connections = limits.NewPool(limiter.Config{Name: "connections", Capacity: math.MaxInt32})
+	if err := h.cards.init(h.Registry, limits); err != nil {
 		return nil, err
 	}
 	h.metrics = newMetrics(h.Config)
@@ -79,6 +84,9 @@ func NewHub(cfg Config) (*Hub, error) {
 // Serve sets the hub's backend and token verifier. Call it once, before the first Open. They are not in
 // Config because the Hub must be created first: the host publishes to it as soon as it starts.
 func (h *Hub) Serve(b Backend, v Verifier) { h.backend, h.verifier = b, v }
+
+// SetMaxConnections sets the number of sessions that the tenants divide among them. The default is no limit.
+func (h *Hub) SetMaxConnections(n int) { h.connections.SetCapacity(int64(n)) }
 
 // reportClientAhead records that a client claimed a position beyond the end of a log. Clients can lie, so
 // it only warns. However, this is the only symptom of a machine being rolled back to an older snapshot.
@@ -237,8 +245,9 @@ func sessionToEvict(all []*Session, device string) (oldest int) {
 	return oldest
 }
 
-// unregister removes a session from the index, if present.
+// unregister removes a session from the index, if present. The caller holds s.mu.
 func (h *Hub) unregister(s *Session) {
+	s.slot.Release()
 	k := keyOf(s.caller)
 	u := h.shard(k)
 	u.mu.Lock()

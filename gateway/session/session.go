@@ -9,6 +9,7 @@ import (
 	"github.com/centrifugal/protocol"
 
 	"kith/actors/entity"
+	"kith/actors/limiter"
 	"kith/actors/policy"
 	"kith/gateway/activity"
 	"kith/gateway/auth"
@@ -50,6 +51,7 @@ type Session struct {
 
 	caller entity.Caller  // does not change once the state is connecting
 	policy *policy.Policy // as of the connect command; see currentPolicy
+	slot   limiter.Lease  // in Hub.connections
 	out    queue
 	used   activity.Mark // only the event loop accesses it once the state is connected
 

@@ -11,6 +11,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/tenancy"
 	"kith/gateway/auth"
 	"kith/gateway/ratelimit"
 	"kith/gateway/wire"
@@ -229,7 +230,7 @@ func TestSession_PanicIsContained(t *testing.T) {
 }
 
 func TestSession_RateLimitIsPerUser(t *testing.T) {
-	requests := ratelimit.NewRequests()
+	requests := ratelimit.NewRequests(new(tenancy.Registry))
 	fx := newFixture(t, func(c *Config) { c.Requests = requests })
 	ratelimit.RequestsPerMinute.Set(&fx.policy, 60)
 	ratelimit.RequestBurst.Set(&fx.policy, 3)

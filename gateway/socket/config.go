@@ -42,8 +42,8 @@ type Config struct {
 	// FileReserve is the number of file descriptors reserved for the store and the other listeners.
 	// Running out of descriptors would drop every connection. Default: 2,000.
 	FileReserve int
-	// MaxPerAddress limits the connections from one IPv4 address or IPv6 /64 network. Loopback is exempt.
-	// Default: 200, enough for an office behind NAT.
+	// MaxPerAddress limits the connections from one IPv4 address or IPv6 /64 network. An IPv6 /48 network gets
+	// four times as many. Loopback is exempt. Default: 200, enough for an office behind NAT.
 	MaxPerAddress int
 	// Proxies lists the proxies that are trusted to report a client's IP address. MaxPerAddress applies to
 	// the reported address instead of the proxy's.

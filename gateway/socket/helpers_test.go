@@ -10,6 +10,7 @@ import (
 	"io"
 	"log/slog"
 	"net"
+	"net/netip"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -119,7 +120,7 @@ func (fx *fixture) url() string {
 }
 
 // Verify accepts the name of a user as their token.
-func (fx *fixture) Verify(token string) (entity.Caller, auth.Lease, *entity.Error) {
+func (fx *fixture) Verify(token string, _ netip.Addr) (entity.Caller, auth.Lease, *entity.Error) {
 	if token == "" {
 		return entity.Caller{}, auth.Lease{}, &entity.Error{Code: entity.Unauthorized, Msg: "there is no token"}
 	}

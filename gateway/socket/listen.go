@@ -6,10 +6,25 @@ import (
 	"net"
 	"net/netip"
 	"os"
+	"runtime"
 	"syscall"
 
 	gnetsocket "github.com/panjf2000/gnet/v2/pkg/socket"
 )
+
+// ListenersPerAddress is the number of listening sockets that all event loops together have for one address, unless
+// there are more loops than that.
+const ListenersPerAddress = 128
+
+// listenersPerLoop returns how many listening sockets each event loop has for one address. gnet accepts one connection
+// per socket in each round of reads, and a round of an overloaded loop takes maxRound. With one socket, clients could
+// hardly reconnect until the overload ended. Only Linux balances connections among the sockets.
+func listenersPerLoop(loops int) int {
+	if runtime.GOOS != "linux" {
+		return 1
+	}
+	return max(1, ListenersPerAddress/loops)
+}
 
 // portReservation holds an address until the event loops listen on it, each with its own
 // SO_REUSEPORT socket. Without it, gnet would pick a different free port for each loop, and would

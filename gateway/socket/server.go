@@ -16,6 +16,7 @@ import (
 	"github.com/panjf2000/gnet/v2"
 	"golang.org/x/time/rate"
 
+	"kith/actors/limiter"
 	"kith/gateway/ratelimit"
 	"kith/gateway/session"
 )
@@ -25,8 +26,8 @@ type Server struct {
 	gnet.BuiltinEventEngine
 	cfg       Config
 	metrics   *metrics
-	open      atomic.Int64 // number of open connections
-	longPolls atomic.Int64 // the part of open that AcquireLongPoll has added
+	open      atomic.Int64  // number of open connections
+	longPolls *limiter.Pool // the part of open that AcquireLongPoll has added
 
 	addresses            *ratelimit.Addresses
 	unauthenticated      atomic.Int64 // number of unauthenticated connections
@@ -67,6 +68,8 @@ func New(cfg Config) (*Server, error) {
 	}
 	s.httpListener = newHTTPListener(s)
 	s.loops.Store(&[]*loop{})
+	s.longPolls = cfg.Hub.Requests.Tenants.Limiter().NewPool(limiter.Config{Name: "long_polls", Capacity: int64(cfg.MaxConnections / 2)})
+	cfg.Hub.SetMaxConnections(cfg.MaxConnections)
 	cfg.Hub.SetFlusher(s)
 	return s, nil
 }
@@ -104,9 +107,11 @@ func (s *Server) Run() error {
 // server in memory. The map is keyed by address. A URL fragment, which gnet otherwise ignores, makes the keys unique,
 // so that another server at the same address is not affected.
 func (s *Server) runEngine(addrs []string, options ...gnet.Option) error {
-	keys := make([]string, len(addrs))
-	for i, addr := range addrs {
-		keys[i] = fmt.Sprintf("%s#%p", addr, s)
+	var keys []string
+	for _, addr := range addrs {
+		for i := range listenersPerLoop(s.cfg.Loops) {
+			keys = append(keys, fmt.Sprintf("%s#%p-%d", addr, s, i))
+		}
 	}
 	err := gnet.Rotate(s, keys, options...)
 	for _, key := range keys {
@@ -141,19 +146,21 @@ func (s *Server) Connections() int { return int(s.open.Load()) }
 
 // AcquireLongPoll counts an HTTP long poll toward MaxConnections, or returns false if there is no room. Long
 // polls can use only half of the limit, so that they cannot lock out other clients.
-func (s *Server) AcquireLongPoll() bool {
-	limit := int64(s.cfg.MaxConnections)
-	if open, polls := s.open.Add(1), s.longPolls.Add(1); open > limit || polls > limit/2 {
-		s.ReleaseLongPoll()
-		return false
+func (s *Server) AcquireLongPoll(party limiter.Party) (release func(), ok bool) {
+	lease, err := s.longPolls.Take(party, 1)
+	if err != nil {
+		return nil, false
 	}
-	return true
-}
-
-// ReleaseLongPoll undoes a successful AcquireLongPoll.
-func (s *Server) ReleaseLongPoll() {
-	s.open.Add(-1)
-	s.longPolls.Add(-1)
+	release = func() {
+		s.open.Add(-1)
+		lease.Release()
+	}
+	open := s.open.Add(1)
+	if open > int64(s.cfg.MaxConnections) {
+		release()
+		return nil, false
+	}
+	return release, true
 }
 
 // Stop closes all connections without draining, and makes Run return.

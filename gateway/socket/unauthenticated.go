@@ -88,6 +88,14 @@ func (c *conn) setClient(client netip.Addr) bool {
 	return true
 }
 
+// ClientIP implements session.RemoteConn.
+func (c *conn) ClientIP() netip.Addr {
+	if c.address.IsValid() || c.proxied {
+		return c.address.Addr()
+	}
+	return netip.IPv6Loopback() // See addressOf.
+}
+
 // trackBuffered records how many bytes of incomplete messages the server stores for a connection.
 func (c *conn) trackBuffered(left int) {
 	c.partialBytes = int32(left)

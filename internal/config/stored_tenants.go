@@ -148,3 +148,18 @@ func parsePublicKeys(setting string, text []byte) ([]auth.Key, error) {
 	key, err := auth.PublicKey(map[string]string{"keys.eddsa": auth.EdDSA, "keys.es256": auth.ES256, "keys.rs256": auth.RS256}[setting], text)
 	return []auth.Key{key}, err
 }
+
+// CheckDeveloperSetting returns an error if a value that is valid for the operator would let a developer waste the
+// server's CPU time.
+func CheckDeveloperSetting(setting, value string) error {
+	if !strings.HasPrefix(setting, "keys.") {
+		return nil
+	}
+	keys, _ := parsePublicKeys(setting, []byte(value)) // StoredTenant reports the error.
+	for _, key := range keys {
+		if err := key.CheckCost(); err != nil {
+			return err
+		}
+	}
+	return nil
+}

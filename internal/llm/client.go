@@ -26,6 +26,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"kith/actors/limiter"
 	"kith/internal/outbound"
 	"kith/storage/keyfile"
 )
@@ -156,7 +157,9 @@ func New(e Endpoint, l Limits) (*Client, error) {
 
 // UsePool makes the client use a tenant's share of pool instead of its own connections, so that it needs
 // no Close. Call it before the first request.
-func (c *Client) UsePool(pool *outbound.Pool, tenant uint32) { c.shared = pool.Transport(tenant, true) }
+func (c *Client) UsePool(pool *outbound.Pool, party limiter.Party) {
+	c.shared = pool.Transport(party, true)
+}
 
 // Limits returns the client's limits, with defaults applied.
 func (c *Client) Limits() Limits { return c.limits }

@@ -2,6 +2,7 @@ package server
 
 import (
 	"fmt"
+	"net/netip"
 	"path/filepath"
 	"time"
 
@@ -49,8 +50,8 @@ type monotonicVerifier struct {
 }
 
 // Verify is like auth.Cache.Verify, but returns the lease's expiry on the monotonic clock.
-func (v monotonicVerifier) Verify(token string) (entity.Caller, auth.Lease, *entity.Error) {
-	caller, lease, err := v.Cache.Verify(token)
+func (v monotonicVerifier) Verify(token string, from netip.Addr) (entity.Caller, auth.Lease, *entity.Error) {
+	caller, lease, err := v.Cache.Verify(token, from)
 	return caller, v.convert(lease), err
 }
 

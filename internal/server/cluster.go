@@ -26,6 +26,7 @@ import (
 	"kith/internal/service/files"
 	"kith/storage"
 	"kith/storage/objects"
+	"net/netip"
 )
 
 // Prepare joins the cluster if the data directory is empty, or downloads a copy of the store if the node
@@ -44,8 +45,11 @@ func (n *Node) openCluster() error {
 	n.Host = cluster.New(cluster.Config{
 		Settings: n.Config.ClusterSettings(), Folders: n.Config.ClusterFolders(), DB: n.DB, Version: Version, Sessions: eventListener{n.hub, n},
 		OnLead: n.lead, OnStepDown: n.stepDown, Describe: n.about, ExportTenant: exportTenant,
-		VerifyToken: func(token string) *entity.Error { _, _, err := n.tokens.Verify(token); return err },
-		ServeHTTP:   func(ctx context.Context, c net.Conn) error { return n.Socket.ServeTunnel(ctx, c) },
+		VerifyToken: func(token string) *entity.Error {
+			_, _, err := n.tokens.Verify(token, netip.Addr{})
+			return err
+		},
+		ServeHTTP: func(ctx context.Context, c net.Conn) error { return n.Socket.ServeTunnel(ctx, c) },
 		OnReconnect: func() {
 			n.fileSync.requested.Add(1)
 			select {

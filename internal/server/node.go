@@ -170,8 +170,9 @@ func New(cfg config.Config, log *slog.Logger, clockRight bool) (*Node, error) {
 	n := &Node{
 		Config: cfg, Log: log, recentLog: logged, Metrics: prometheus.NewRegistry(), briefMetrics: prometheus.NewRegistry(),
 		Draining: make(chan struct{}), Failed: make(chan error, 8), peerConnected: make(chan struct{}, 1),
-		Reread: func() (config.Config, error) { return cfg, nil }, latest: cfg, Tenants: new(tenancy.Registry), outbound: outbound.NewPool(),
+		Reread: func() (config.Config, error) { return cfg, nil }, latest: cfg, Tenants: new(tenancy.Registry),
 	}
+	n.outbound = outbound.NewPool(n.Tenants.Limiter(), "outgoing_requests")
 	n.pause = n.sleep
 	n.reloadSignals.listen()       // Do this early, because an unhandled SIGHUP terminates the process.
 	signal.Ignore(syscall.SIGPIPE) // Keep running if the log's reader exits.
@@ -209,11 +210,10 @@ func (n *Node) openSessions() (err error) {
 }
 
 func newHub(cfg config.Config, registry *entity.Registry, tenants *tenancy.Registry, log *slog.Logger, metrics prometheus.Registerer) (*session.Hub, error) {
-	requests := ratelimit.NewRequests()
-	requests.Tenants = tenants
+	metrics.MustRegister(poolCollector{tenants.Limiter()})
 	return session.NewHub(session.Config{
 		Registry: registry, Version: Version, Log: log, Metrics: metrics,
-		Requests: requests, AuthTimeout: cfg.AuthTimeout(), Now: monotonicNow,
+		Requests: ratelimit.NewRequests(tenants), AuthTimeout: cfg.AuthTimeout(), Now: monotonicNow,
 		After: func(d time.Duration, f func()) { time.AfterFunc(d, f) },
 	})
 }

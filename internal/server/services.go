@@ -90,7 +90,7 @@ func (n *Node) listServices(clockRight bool) []service {
 		{Mount: n.mountPortalPage},
 		{Mount: n.mountPublicPages},
 		{Mount: (&calendars.Service{ClientURL: n.clientURL}).Mount},
-		{Mount: (&exports.Service{Exporter: Exporter{n}}).Mount},
+		{Mount: exports.New(Exporter{n}, n.Tenants.Limiter()).Mount},
 		{Mount: func(h *httpapi.Server) error { return h.Handle(processorsService{n}, "Processors") }},
 		{Mount: n.mountDocs},
 		{Mount: n.mountSecurityTxt},

@@ -15,6 +15,8 @@ import (
 	"github.com/pion/turn/v5"
 	"github.com/prometheus/client_golang/prometheus"
 	"golang.org/x/time/rate"
+
+	"kith/actors/limiter"
 )
 
 const realm = "kith"
@@ -23,18 +25,20 @@ const realm = "kith"
 type Config struct {
 	Listen  string // host:port, for both UDP and TCP; port 0 picks a free one
 	MaxMbit int    // limit on all forwarded traffic, in Mbit/s
+	Limiter *limiter.Limiter
 	Metrics prometheus.Registerer
 	Now     func() time.Time // the clock of the rate limits
 }
 
 // A Relay is a running TURN server. It is safe for concurrent use.
 type Relay struct {
-	server    *turn.Server
-	tcp       *tcpListener
-	secret    string // signs credentials; a restart invalidates them
-	now       func() time.Time
-	bandwidth *rate.Limiter
-	metrics   *metrics
+	server      *turn.Server
+	tcp         *tcpListener
+	secret      string // signs credentials; a restart invalidates them
+	now         func() time.Time
+	bandwidth   *limiter.Rate
+	allocations *limiter.Pool
+	metrics     *metrics
 
 	mu           sync.RWMutex // guards the fields below, and participant.sockets
 	participants map[string]*participant
@@ -45,6 +49,7 @@ type Relay struct {
 // A participant is a device that may use the relay.
 type participant struct {
 	call      string
+	party     limiter.Party
 	bandwidth *rate.Limiter
 	sockets   []*socket
 }
@@ -56,10 +61,12 @@ func Listen(cfg Config) (*Relay, error) {
 		return nil, err
 	}
 	r := &Relay{
-		secret: rand.Text(), now: cfg.Now, bandwidth: newBandwidthLimit(cfg.MaxMbit), metrics: newMetrics(),
+		secret: rand.Text(), now: cfg.Now, metrics: newMetrics(),
+		bandwidth:    cfg.Limiter.NewRate(limiter.Config{Name: "relay_bandwidth", Capacity: int64(cfg.MaxMbit) * bytesPerMbit}),
+		allocations:  cfg.Limiter.NewPool(limiter.Config{Name: "relay_allocations", Capacity: maxAllocations}),
 		participants: map[string]*participant{}, sockets: map[int]*socket{},
 	}
-	r.tcp = newTCPListener(tcp, r.metrics)
+	r.tcp = newTCPListener(tcp, cfg.Limiter, r.metrics)
 	silent := &logging.DefaultLoggerFactory{Writer: io.Discard} // pion logs the addresses of clients.
 	r.server, err = turn.NewServer(turn.ServerConfig{
 		Realm: realm, LoggerFactory: silent, AuthHandler: r.authHandler(silent.NewLogger("")), EventHandler: r.eventHandler(),
@@ -81,10 +88,11 @@ func (r *Relay) Addr() *net.TCPAddr { return r.tcp.Addr().(*net.TCPAddr) }
 
 // Admit adds a participant to a call until Revoke, and returns credentials that are valid for ttl. Call it
 // again to renew them. id must be unique across calls and contain no colon. Clients send it unencrypted.
-func (r *Relay) Admit(call, id string, ttl time.Duration) (username, password string) {
+// party pays for the participant's bandwidth and allocations.
+func (r *Relay) Admit(party limiter.Party, call, id string, ttl time.Duration) (username, password string) {
 	r.mu.Lock()
 	if r.participants[id] == nil {
-		r.participants[id] = &participant{call: call, bandwidth: newBandwidthLimit(maxParticipantMbit)}
+		r.participants[id] = &participant{call: call, party: party, bandwidth: rate.NewLimiter(maxParticipantBytes, maxParticipantBytes)}
 	}
 	r.mu.Unlock()
 	return Credentials(r.secret, id, ttl)
@@ -131,7 +139,11 @@ func (r *Relay) eventHandler() turn.EventHandler {
 				r.metrics.badCredentials.Inc()
 			}
 		},
-		OnAllocationCreated: func(client, _ net.Addr, _, _, _ string, _ net.Addr, _ int) { r.tcp.keep(client) },
+		OnAllocationCreated: func(client, _ net.Addr, _, _, _ string, relayed net.Addr, _ int) {
+			if s := r.socketAt(relayed); s != nil {
+				r.tcp.keep(client, s.owner.party)
+			}
+		},
 		OnAllocationDeleted: func(client, _ net.Addr, _, _, _ string) { r.tcp.release(client) },
 		OnChannelCreated: func(_, _ net.Addr, _, _, _ string, relayed, _ net.Addr, _ uint16) {
 			if s := r.socketAt(relayed); s != nil && s.channels.Add(1) > maxChannels {

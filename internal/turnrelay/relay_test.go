@@ -2,6 +2,7 @@ package turnrelay
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"net"
 	"os"
@@ -15,6 +16,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	dto "github.com/prometheus/client_model/go"
 	"go.uber.org/goleak"
+
+	"kith/actors/entity"
+	"kith/actors/limiter"
 )
 
 const timeout = time.Minute
@@ -31,9 +35,20 @@ func must[T any](v T, err error) T {
 func stoppedClock() time.Time { return time.Unix(1_800_000_000, 0) }
 
 func start(t *testing.T) *Relay {
-	r := must(Listen(Config{Listen: "127.0.0.1:0", MaxMbit: 15, Metrics: prometheus.NewRegistry(), Now: stoppedClock}))
+	r := must(Listen(Config{Listen: "127.0.0.1:0", MaxMbit: 200, Limiter: limiter.New(oneTenant{}), Metrics: prometheus.NewRegistry(), Now: stoppedClock}))
 	t.Cleanup(func() { r.Close() })
 	return r
+}
+
+type oneTenant struct{}
+
+func (oneTenant) Developer(entity.Tenant) uint64 { return 0 }
+func (oneTenant) Len() int                       { return 1 }
+
+// partyOf gives each participant its own account. "eve 1" and "eve 2" are devices of one account.
+func partyOf(id string) limiter.Party {
+	user, _, _ := strings.Cut(id, " ")
+	return limiter.PartyOf(entity.UserCaller(1, user, ""))
 }
 
 func valueOf(c prometheus.Counter) int {
@@ -80,7 +95,7 @@ type device struct {
 }
 
 func join(t *testing.T, r *Relay, network, call, id string) device {
-	username, password := r.Admit(call, id, time.Hour)
+	username, password := r.Admit(partyOf(id), call, id, time.Hour)
 	c := dial(t, r, network, username, password)
 	conn := must(c.Allocate())
 	t.Cleanup(func() { conn.Close() })
@@ -100,7 +115,7 @@ func (d device) wantReaches(t *testing.T, to device, text string) {
 
 // allocate creates a socket without a client.
 func allocate(r *Relay, id string) (net.PacketConn, error) {
-	r.Admit("call", id, time.Hour)
+	r.Admit(partyOf(id), "call", id, time.Hour)
 	conn, _, err := allocator{r}.AllocatePacketConn(turn.AllocateListenerConfig{Network: "udp4", UserID: id})
 	return conn, err
 }
@@ -142,7 +157,7 @@ func TestRelay_ReachesNoOtherHost(t *testing.T) {
 			t.Errorf("got a permission for %s", ip)
 		}
 	}
-	username, password := r.Admit("call", "bob", time.Hour)
+	username, password := r.Admit(limiter.Party{}, "call", "bob", time.Hour)
 	if _, err := dial(t, r, "tcp", username, password).AllocateTCP(); err == nil {
 		t.Error("got a TCP allocation")
 	}
@@ -151,14 +166,14 @@ func TestRelay_ReachesNoOtherHost(t *testing.T) {
 func TestRelay_RejectsBadCredentials(t *testing.T) {
 	r := start(t)
 	for name, credentials := range map[string]func() (string, string){
-		"expired": func() (string, string) { return r.Admit("call", "ann", -time.Minute) },
+		"expired": func() (string, string) { return r.Admit(limiter.Party{}, "call", "ann", -time.Minute) },
 		"revoked": func() (string, string) {
 			defer r.Revoke("ann")
-			return r.Admit("call", "ann", time.Hour)
+			return r.Admit(limiter.Party{}, "call", "ann", time.Hour)
 		},
 		"from another relay": func() (string, string) {
-			r.Admit("call", "ann", time.Hour)
-			return start(t).Admit("call", "ann", time.Hour)
+			r.Admit(limiter.Party{}, "call", "ann", time.Hour)
+			return start(t).Admit(limiter.Party{}, "call", "ann", time.Hour)
 		},
 	} {
 		username, password := credentials()
@@ -188,8 +203,41 @@ func TestLimits_Bandwidth(t *testing.T) {
 	}
 	m := r.metrics
 	got := [...]int{valueOf(m.participantLimit), valueOf(m.relayLimit), valueOf(m.queueFull), valueOf(m.packets)}
-	if want := [...]int{200, 500, 1500 - maxQueuedPackets, maxQueuedPackets}; got != want {
+	if want := [...]int{200, 0, 2000 - maxQueuedPackets, maxQueuedPackets}; got != want {
 		t.Errorf("over the participant's limit, over the relay's, over the queue's, forwarded = %v, want %v", got, want)
+	}
+}
+
+func TestRelay_FloodLeavesRoomForOthers(t *testing.T) {
+	r := start(t)
+	var floods []net.PacketConn
+	for i := range 40 { // Ten accounts send twice the relay's capacity.
+		floods = append(floods, must(allocate(r, fmt.Sprint("eve", i/4, " ", i))))
+	}
+	ann := must(allocate(r, "ann"))
+	for i := range 1000 {
+		for _, from := range floods {
+			must(from.WriteTo(make([]byte, 1250), from.LocalAddr()))
+		}
+		if i%5 == 0 { // A video call of 2 Mbit/s.
+			dropped := valueOf(r.metrics.relayLimit)
+			must(ann.WriteTo(make([]byte, 1250), ann.LocalAddr()))
+			if valueOf(r.metrics.relayLimit) > dropped {
+				t.Fatalf("ann's packet was dropped after %d ms", i)
+			}
+		}
+	}
+	if got := valueOf(r.metrics.relayLimit); got < 20_000 {
+		t.Errorf("%d packets of the flood were dropped, want at least 20,000", got)
+	}
+
+	r.tcp.kept.SetCapacity(8)
+	for i := range 8 {
+		join(t, r, "tcp", "other", fmt.Sprint("mallory ", i))
+	}
+	join(t, r, "tcp", "call", "bob")
+	if got := r.tcp.kept.Stats().Used; got != 4 {
+		t.Errorf("%d TCP connections are safe from eviction, want 3 of mallory's and 1 of bob's", got)
 	}
 }
 

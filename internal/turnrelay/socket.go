@@ -10,7 +10,8 @@ import (
 	"time"
 
 	"github.com/pion/turn/v5"
-	"golang.org/x/time/rate"
+
+	"kith/actors/limiter"
 )
 
 const (
@@ -21,9 +22,10 @@ const (
 	// changed networks cannot release its old ones.
 	maxParticipantAllocations = 128
 	// maxChannels limits the channels that one allocation binds, because pion scans them for each packet.
-	maxChannels = 256
-	// maxParticipantMbit limits what one participant sends, in Mbit/s. It allows for HD video to 3 peers.
-	maxParticipantMbit = 10
+	maxChannels  = 256
+	bytesPerMbit = 1_000_000 / 8
+	// maxParticipantBytes limits what one participant sends per second. It allows for HD video to 3 peers.
+	maxParticipantBytes = 10 * bytesPerMbit
 	// minPacketCost is the least number of bytes that a packet counts as, so that the bandwidth limits also
 	// limit CPU time.
 	minPacketCost = 200
@@ -38,12 +40,6 @@ const (
 var relayIP = net.IPv4(192, 0, 2, 1)
 
 func isRelayIP(_ net.Addr, peer net.IP) bool { return peer.Equal(relayIP) }
-
-// newBandwidthLimit returns a token bucket of bytes, with a burst of one second.
-func newBandwidthLimit(mbit int) *rate.Limiter {
-	perSecond := mbit * (1_000_000 / 8)
-	return rate.NewLimiter(rate.Limit(perSecond), perSecond)
-}
 
 // allocator creates the in-memory sockets of allocations.
 type allocator struct{ *Relay }
@@ -71,12 +67,14 @@ func (a allocator) AllocatePacketConn(c turn.AllocateListenerConfig) (net.Packet
 		return nil, nil, errors.ErrUnsupported
 	case len(p.sockets) >= maxParticipantAllocations:
 		slices.MinFunc(p.sockets, func(x, y *socket) int { return cmp.Compare(x.usedAt.Load(), y.usedAt.Load()) }).closeLocked()
-	case len(a.sockets) >= maxAllocations:
+	}
+	slot, err := a.allocations.Take(p.party, 1)
+	if err != nil {
 		a.metrics.tooManyAllocations.Inc()
-		return nil, nil, errors.New("too many allocations")
+		return nil, nil, err
 	}
 	s := &socket{
-		relay: a.Relay, owner: p, addr: &net.UDPAddr{IP: relayIP, Port: a.freePort()},
+		relay: a.Relay, owner: p, slot: slot, addr: &net.UDPAddr{IP: relayIP, Port: a.freePort()},
 		queue: make(chan packet, maxQueuedPackets), closed: make(chan struct{}),
 	}
 	s.usedAt.Store(a.now().UnixNano())
@@ -110,6 +108,7 @@ func (r *Relay) socketAt(addr net.Addr) *socket {
 type socket struct {
 	relay    *Relay
 	owner    *participant
+	slot     limiter.Lease // in Relay.allocations; guarded by Relay.mu
 	addr     *net.UDPAddr
 	queue    chan packet
 	closed   chan struct{}
@@ -136,7 +135,7 @@ func (s *socket) WriteTo(b []byte, addr net.Addr) (int, error) {
 		m.noPeer.Inc()
 	case !s.owner.bandwidth.AllowN(now, cost):
 		m.participantLimit.Inc()
-	case !s.relay.bandwidth.AllowN(now, cost):
+	case !s.relay.bandwidth.Allow(s.owner.party, int64(cost), now):
 		m.relayLimit.Inc()
 	default:
 		select {
@@ -172,6 +171,7 @@ func (s *socket) closeLocked() {
 	if i := slices.Index(s.owner.sockets, s); i >= 0 {
 		s.owner.sockets = slices.Delete(s.owner.sockets, i, i+1)
 		delete(s.relay.sockets, s.addr.Port)
+		s.slot.Release()
 		close(s.closed)
 	}
 }

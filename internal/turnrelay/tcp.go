@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"kith/actors/limiter"
 	"kith/gateway/ratelimit"
 )
 
@@ -30,17 +31,19 @@ const (
 type tcpListener struct {
 	net.Listener
 	addresses *ratelimit.Addresses
+	kept      *limiter.Pool // connections with an allocation
 	metrics   *metrics
 
-	mu sync.Mutex // guards the fields below, and tcpConn.pending
+	mu sync.Mutex // guards the fields below, tcpConn.pending and tcpConn.slot
 	// conns is nil after Close. Its keys are the pointers that RemoteAddr returns, which pion passes to event
 	// handlers.
 	conns   map[net.Addr]*tcpConn
 	pending ratelimit.EvictionQueue[*tcpConn] // connections without an allocation
 }
 
-func newTCPListener(l net.Listener, m *metrics) *tcpListener {
-	return &tcpListener{Listener: l, addresses: ratelimit.NewAddresses(maxConnectionsPerAddress), metrics: m, conns: map[net.Addr]*tcpConn{}}
+func newTCPListener(l net.Listener, limits *limiter.Limiter, m *metrics) *tcpListener {
+	kept := limits.NewPool(limiter.Config{Name: "relay_connections", Capacity: MaxConnections})
+	return &tcpListener{Listener: l, kept: kept, addresses: ratelimit.NewAddresses(maxConnectionsPerAddress), metrics: m, conns: map[net.Addr]*tcpConn{}}
 }
 
 // Accept returns the next connection within the limits. It fails only after Close, because pion stops
@@ -87,17 +90,28 @@ func (l *tcpListener) add(conn net.Conn) *tcpConn {
 	return c
 }
 
-// keep lets a client's connection stay open, because it has an allocation. It ignores UDP clients.
-func (l *tcpListener) keep(client net.Addr) { l.setPending(client, false) }
+// keep lets a client's connection stay open, because it has an allocation, if that fits the party's share. It ignores
+// UDP clients.
+func (l *tcpListener) keep(client net.Addr, party limiter.Party) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	c := l.conns[client]
+	if c == nil || c.pending == nil {
+		return
+	}
+	slot, err := l.kept.Take(party, 1)
+	if err == nil {
+		c.setPendingLocked(false)
+		c.slot = slot
+	}
+}
 
 // release undoes keep.
-func (l *tcpListener) release(client net.Addr) { l.setPending(client, true) }
-
-func (l *tcpListener) setPending(client net.Addr, pending bool) {
+func (l *tcpListener) release(client net.Addr) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if c := l.conns[client]; c != nil {
-		c.setPendingLocked(pending)
+		c.setPendingLocked(true)
 	}
 }
 
@@ -125,9 +139,11 @@ type tcpConn struct {
 	reader   *bufio.Reader
 	address  netip.Prefix               // zero for loopback
 	pending  *ratelimit.Entry[*tcpConn] // nil while it has an allocation
+	slot     limiter.Lease              // in tcpListener.kept, while pending is nil
 }
 
 func (c *tcpConn) setPendingLocked(pending bool) {
+	c.slot.Release()
 	if c.pending != nil {
 		c.listener.pending.Remove(c.pending)
 		c.pending = nil

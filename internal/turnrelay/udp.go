@@ -62,7 +62,7 @@ func (l *udpListener) ReadFrom(b []byte) (int, net.Addr, error) {
 			return n, from, err
 		}
 		ip := from.(*net.UDPAddr).AddrPort().Addr().Unmap()
-		if ip.IsLoopback() || l.requests.Take(ratelimit.AddressOf(ip), requestRate, l.now()) == 0 {
+		if ip.IsLoopback() || l.requests.Take(ratelimit.SiteOf(ip), requestRate, l.now()) == 0 {
 			return n, from, nil
 		}
 		l.metrics.tooManyRequests.Inc()

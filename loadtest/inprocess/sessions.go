@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"net/netip"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -39,7 +40,7 @@ type fakeConn struct {
 }
 
 // Verify accepts a user id as a token.
-func (f *fakeTransport) Verify(user string) (entity.Caller, auth.Lease, *entity.Error) {
+func (f *fakeTransport) Verify(user string, _ netip.Addr) (entity.Caller, auth.Lease, *entity.Error) {
 	who := entity.UserCaller(f.tenant, user, "load")
 	return who, auth.Lease{Expires: time.Now().Add(24 * time.Hour)}, nil
 }

@@ -8,8 +8,10 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"runtime"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	"kith/actors/entity"
@@ -156,6 +158,9 @@ func TestApps_RejectUnsafeSettings(t *testing.T) {
 	for _, key := range []string{"plan", "profile", "policy.tenant_users", "policy.step_reads", "webhook.insecure_http", "callbacks.1.insecure_urls"} {
 		dev.try("Apps.Set", set, key, "1").Want(t, 403, "app_setting_denied")
 	}
+	costlyKey := fmt.Sprintf(`{"keys":[{"kty":"RSA","e":"f____w","n":%q}]}`, strings.Repeat("_", 344))
+	dev.try("Apps.Set", set, "keys.jwks", costlyKey).Want(t, 400, "exponent 65537")
+	dev.call("Apps.Set", set, "keys.jwks", strings.Replace(costlyKey, "f____w", "AQAB", 1))
 	dev.call("Apps.Set", set, "policy.edit_window", "1h")
 	dev.call("Apps.Get", `{"app":"shop"}`).Want(t, 200, `"value":"1h","default_value":"2d"`)
 
@@ -194,6 +199,30 @@ func TestDevelopers_AreIsolated(t *testing.T) {
 	if got := c.Tenants.Named(""); got == nil || got.Name != "demo" {
 		t.Errorf("default tenant = %v, want demo", got)
 	}
+}
+
+// Each password takes about 100 ms to hash, so the requests queue up.
+func TestApps_PasswordFloodIsRejectedAtOnce(t *testing.T) {
+	c := start(t)
+	attacker := c.signUp("mallory")
+	apps, victim := []caller{attacker.create("one"), attacker.create("two")}, c.signUp("devon").create("shop")
+	if first, second := c.Tenants.Named(apps[0].id), c.Tenants.Named(apps[1].id); first.Developer == 0 || first.Developer != second.Developer {
+		t.Fatalf("the apps belong to the developers %d and %d, want the same one", first.Developer, second.Developer)
+	}
+	const setPassword = `{"user_id":"user%d","password":"secret","create":true}`
+	var flood sync.WaitGroup
+	var rejected atomic.Int32
+	for i := range 40 * max(1, runtime.GOMAXPROCS(0)/4) {
+		flood.Go(func() {
+			reply := apps[i%2].try("Users.SetPassword", setPassword, i)
+			if reply.StatusCode == http.StatusTooManyRequests && reply.Header.Get("Retry-After") != "" {
+				rejected.Add(1)
+			}
+		})
+	}
+	servertest.Eventually(t, "the flood is rejected", func() bool { return rejected.Load() > 0 })
+	victim.call("Users.SetPassword", setPassword, 0)
+	flood.Wait()
 }
 
 func TestApps_LimitIsExact(t *testing.T) {

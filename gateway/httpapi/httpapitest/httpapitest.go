@@ -20,6 +20,7 @@ import (
 	"kith/actors/feature"
 	"kith/actors/pb"
 	"kith/actors/policy"
+	"kith/actors/tenancy"
 	"kith/gateway/auth"
 	"kith/gateway/httpapi"
 	"kith/gateway/ratelimit"
@@ -51,7 +52,7 @@ func Start(t *testing.T, mount func(*httpapi.Server) error) *Server {
 	s.Answer(func(*entity.Call) entity.Result { return entity.Result{Err: entity.ErrInternal} })
 	cfg.Proxies = ratelimit.Proxies{netip.MustParsePrefix("127.0.0.1/32")}
 	s.Server, err = httpapi.New(cfg, httpapi.Deps{
-		Registry: r, Submitter: s, Tokens: s, Requests: ratelimit.NewRequests(), Metrics: prometheus.NewRegistry(), Log: slog.New(slog.DiscardHandler),
+		Registry: r, Submitter: s, Tokens: s, Requests: ratelimit.NewRequests(new(tenancy.Registry)), Metrics: prometheus.NewRegistry(), Log: slog.New(slog.DiscardHandler),
 		Policy:   func(entity.Tenant) *policy.Policy { return &p },
 		SignOuts: func(entity.Caller) uint32 { return s.signOuts.Load() },
 		Now:      func() time.Time { return now },
@@ -97,7 +98,7 @@ func (s *Server) Do(t *testing.T, method, path, body string, header ...string) *
 }
 
 // Verify implements httpapi.Verifier.
-func (s *Server) Verify(token string) (entity.Caller, auth.Lease, *entity.Error) {
+func (s *Server) Verify(token string, _ netip.Addr) (entity.Caller, auth.Lease, *entity.Error) {
 	return Caller(token), auth.Lease{}, nil
 }
 

@@ -14,6 +14,7 @@ import (
 	"sync"
 	"time"
 
+	"kith/actors/limiter"
 	"kith/internal/llm"
 	"kith/internal/outbound"
 )
@@ -57,7 +58,7 @@ const (
 var sharedBuiltIn = sync.OnceValue(builtIn)
 
 // New validates c and returns a Reviewer that sends its requests through a tenant's share of pool.
-func New(c Config, pool *outbound.Pool, tenant uint32) (*Reviewer, error) {
+func New(c Config, pool *outbound.Pool, tenant limiter.Party) (*Reviewer, error) {
 	b := sharedBuiltIn()
 	if len(c.Rules) > 0 {
 		b = builtIn()

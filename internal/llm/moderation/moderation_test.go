@@ -33,7 +33,7 @@ var rules = map[string]Rule{
 
 func reviewer(t testing.TB, c Config) *Reviewer {
 	t.Helper()
-	pool := outbound.NewPool()
+	pool := outbound.NewPool(nil, "")
 	r, err := New(c, pool, 1)
 	if err != nil {
 		t.Fatal(err)

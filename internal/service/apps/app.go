@@ -95,9 +95,13 @@ func (a *app) set(requested []*pb.AppSetting) error {
 		if !slices.Contains(settings, s.Key) {
 			return errSettingDenied.With(s.Key)
 		}
-		if s.Value != a.tenant.Settings[s.Key] { // This also skips a secret that is sent back redacted.
-			changes[s.Key] = s.Value
+		if s.Value == a.tenant.Settings[s.Key] { // This also skips a secret that is sent back redacted.
+			continue
 		}
+		if err := config.CheckDeveloperSetting(s.Key, s.Value); err != nil {
+			return entity.ErrFieldInvalid.With(s.Key, "is not accepted: "+err.Error())
+		}
+		changes[s.Key] = s.Value
 	}
 	if len(changes) == 0 {
 		return nil

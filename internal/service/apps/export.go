@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"kith/actors/entity"
+	"kith/actors/limiter"
 	"kith/actors/pb"
 	"kith/gateway/httpapi"
 	"kith/gateway/wire"
@@ -27,13 +28,17 @@ const (
 // serveExport streams an app's data as a ZIP file. It calls the entities directly, so neither the app's
 // quotas nor its suspension apply.
 func (s *Service) serveExport(x *httpapi.Exchange) *httpapi.Problem {
-	a, err := s.beginExport(x.Caller, x.PathValue("app"))
+	a, err := s.authorizeExport(x.Caller, x.PathValue("app"))
 	if err != nil {
 		return httpapi.ProblemOf(err)
 	}
+	slot, err := s.exports.Take(limiter.PartyOf(x.Caller), 1)
+	if err != nil {
+		return httpapi.ProblemOf(errExportBusy)
+	}
 	allowed := x.AccessCheck()
 	x.SendAttachment(httpapi.Attachment{Name: a.row.Name + ".zip", ContentType: "application/zip", Write: func(to io.Writer) error {
-		defer s.endExport(a.caller)
+		defer slot.Release()
 		err := (&archive{app: a, zip: zip.NewWriter(to), allowed: allowed}).write()
 		if err != nil {
 			s.Log.Warn("app export failed", "tenant", a.row.Tenant, "error", err)
@@ -43,7 +48,7 @@ func (s *Service) serveExport(x *httpapi.Exchange) *httpapi.Problem {
 	return nil
 }
 
-func (s *Service) beginExport(caller entity.Caller, name string) (*app, error) {
+func (s *Service) authorizeExport(caller entity.Caller, name string) (*app, error) {
 	d, err := s.loadDeveloper(caller)
 	if err != nil {
 		return nil, err
@@ -55,22 +60,7 @@ func (s *Service) beginExport(caller entity.Caller, name string) (*app, error) {
 	if err == nil {
 		err = s.Admin.Audit(d.actor(), a.row.Tenant, "tenant.export")
 	}
-	if err != nil {
-		return nil, err
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.exporting[caller.Number] || len(s.exporting) >= maxExports {
-		return nil, errExportBusy
-	}
-	s.exporting[caller.Number] = true
-	return a, nil
-}
-
-func (s *Service) endExport(caller entity.Caller) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	delete(s.exporting, caller.Number)
+	return a, err
 }
 
 // An archive is an export in progress. It holds one page at a time, so it lists the users or groups again

@@ -12,7 +12,6 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
-	"sync"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -20,6 +19,7 @@ import (
 	"kith/actors/entity"
 	feature "kith/actors/feature/apps"
 	"kith/actors/invoke"
+	"kith/actors/limiter"
 	"kith/actors/pb"
 	"kith/actors/tenancy"
 	"kith/gateway/httpapi"
@@ -80,14 +80,13 @@ type Service struct {
 	group   *workgroup.Group
 	node    invoke.Submitter // set by Serve
 	changes ratelimit.Buckets[ratelimit.User]
-
-	mu        sync.Mutex      // guards exporting
-	exporting map[uint64]bool // by the developer's number
+	exports *limiter.Pool
 }
 
 // New returns a Service, which stays idle until Serve is called.
 func New(deps Deps) *Service {
-	return &Service{Deps: deps, group: workgroup.New(deps.Log), changes: ratelimit.NewBuckets[ratelimit.User](), exporting: map[uint64]bool{}}
+	exports := limiter.NewTenantPool(limiter.Config{Capacity: maxExports, PerAccount: 1}) // All developers are users of one tenant.
+	return &Service{Deps: deps, group: workgroup.New(deps.Log), changes: ratelimit.NewBuckets[ratelimit.User](), exports: exports}
 }
 
 // Serve starts the service.

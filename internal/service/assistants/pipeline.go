@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"kith/actors/entity"
+	"kith/actors/limiter"
 	"kith/actors/pb"
 	"kith/internal/legal/processors"
 	"kith/internal/llm"
@@ -92,7 +93,7 @@ func (pl *Pipeline) Review(ctx context.Context, text string, still func() error)
 
 // Acquire waits for a free stream slot on the model. Call leave to release the slot.
 func (pl *Pipeline) Acquire(ctx context.Context) (leave func(), err error) {
-	return pl.Assistant.Acquire(ctx, pl.asker.Ref())
+	return pl.Assistant.Acquire(ctx, limiter.PartyOf(pl.asker))
 }
 
 // Rules returns the extra system instructions that apply if the asker is a minor or may be at risk of

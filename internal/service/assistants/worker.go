@@ -11,6 +11,7 @@
 package assistants
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -26,6 +27,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/invoke"
+	"kith/actors/limiter"
 	"kith/actors/pb"
 	"kith/actors/tenancy"
 	"kith/internal/llm"
@@ -67,86 +69,27 @@ type Assistant struct {
 	Item   *pb.AssistantItem
 	Client *llm.Client
 
-	streams chan struct{} // semaphore for all running requests
-	further chan struct{} // semaphore for requests beyond each user's first
-
-	mu     sync.Mutex                // guards shares
-	shares map[entity.Ref]*userSlots // only users with running or queued requests
+	streams *limiter.Queue
 }
 
-// userSlots limits how many of a model's streams one user can occupy.
-type userSlots struct {
-	streams  chan struct{} // semaphore for the user's share of the streams
-	first    chan struct{} // held by the one request that bypasses Assistant.further
-	requests int           // reference count of running and queued requests
-}
+// userStreamsDivisor limits one user to a quarter of a model's streams, because an answer can take 30 minutes.
+const userStreamsDivisor = 4
 
-// One user can occupy at most 1/shareOf of the streams, because an answer can take 30 minutes. Requests
-// beyond each user's first share 1/furtherOf of the streams, so that a few accounts cannot occupy them
-// all.
-const shareOf, furtherOf = 4, 2
-
-func newAssistant(name string, c Config, client *llm.Client) *Assistant {
-	return &Assistant{
-		Config: c, Item: c.Item(name), Client: client, shares: map[entity.Ref]*userSlots{},
-		streams: make(chan struct{}, c.Connections()), further: make(chan struct{}, max(1, c.Connections()/furtherOf)),
+func newAssistant(name string, c Config, client *llm.Client, limits *limiter.Limiter) *Assistant {
+	streams := limiter.Config{
+		Name: "assistant_streams:" + name, Capacity: maxAnswers, WorkersPerAccount: int64(max(1, c.Connections()/userStreamsDivisor)),
 	}
+	return &Assistant{Config: c, Item: c.Item(name), Client: client, streams: limits.NewQueue(streams, c.Connections())}
 }
 
 // Acquire waits for a stream slot for asker, and fails if ctx is done first. Call leave to release the
 // slot.
-func (a *Assistant) Acquire(ctx context.Context, asker entity.Ref) (leave func(), err error) {
-	own := a.count(asker, 1)
-	var held []chan struct{}
-	leave = func() {
-		for _, places := range held {
-			<-places
-		}
-		a.count(asker, -1)
-	}
-	for _, either := range [][2]chan struct{}{{own.streams}, {own.first, a.further}, {a.streams}} {
-		places := acquireSlot(ctx, either[0], either[1])
-		if places == nil {
-			leave()
-			return nil, context.Cause(ctx)
-		}
-		held = append(held, places)
+func (a *Assistant) Acquire(ctx context.Context, asker limiter.Party) (leave func(), err error) {
+	leave, err = a.streams.Acquire(ctx, asker)
+	if err != nil {
+		return nil, cmp.Or(context.Cause(ctx), err)
 	}
 	return leave, nil
-}
-
-// acquireSlot acquires one of two semaphores, preferring the first. The second may be nil. It returns the
-// acquired semaphore, or nil if ctx is done.
-func acquireSlot(ctx context.Context, rather, other chan struct{}) chan struct{} {
-	select {
-	case rather <- struct{}{}:
-		return rather
-	default:
-	}
-	select {
-	case rather <- struct{}{}:
-		return rather
-	case other <- struct{}{}:
-		return other
-	case <-ctx.Done():
-		return nil
-	}
-}
-
-// count adjusts a user's request count and returns the user's slots. It deletes the entry when the count
-// reaches zero.
-func (a *Assistant) count(asker entity.Ref, requests int) *userSlots {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	s := a.shares[asker]
-	if s == nil {
-		s = &userSlots{streams: make(chan struct{}, max(1, cap(a.streams)/shareOf)), first: make(chan struct{}, 1)}
-		a.shares[asker] = s
-	}
-	if s.requests += requests; s.requests == 0 {
-		delete(a.shares, asker)
-	}
-	return s
 }
 
 // A Worker generates assistant answers for all tenants. It implements host.Consumer, and defers events
@@ -156,14 +99,14 @@ type Worker struct {
 	assistants map[string]*Assistant // by name
 	reviewers  *tenancy.Slot[reviewer]
 	metrics    *metrics
-	startedAt  int64 // Unix milliseconds
+	slots      *limiter.Pool // one for each running or queued answer
+	startedAt  int64         // Unix milliseconds
 
 	workers *workgroup.Group
 	node    Node // set by Serve
 
 	mu      sync.Mutex                                   // guards the fields below
 	answers map[entity.Ref]map[uint64]context.CancelFunc // by conversation and question
-	count   int
 }
 
 // New creates a Worker, with a client for each assistant. It fails if an API key file cannot be read.
@@ -172,12 +115,13 @@ func New(deps Deps) (w *Worker, err error) {
 		deps: deps, assistants: map[string]*Assistant{}, workers: workgroup.New(deps.Log),
 		answers: map[entity.Ref]map[uint64]context.CancelFunc{}, startedAt: time.Now().UnixMilli(),
 	}
+	w.slots = deps.Tenants.Limiter().NewPool(limiter.Config{Name: "assistant_answers", Capacity: maxAnswers})
 	for name, c := range deps.Assistants {
 		client, err := llm.New(c.endpoint(), llm.Limits{FirstToken: c.FirstTokenTimeout, Silence: c.Silence})
 		if err != nil {
 			return nil, fmt.Errorf("assistants.%s.%w", name, err)
 		}
-		w.assistants[name] = newAssistant(name, c, client)
+		w.assistants[name] = newAssistant(name, c, client, deps.Tenants.Limiter())
 	}
 	w.reviewers = tenancy.NewSlot(w.newReviewer)
 	w.metrics, err = newMetrics(deps.Metrics)
@@ -231,7 +175,7 @@ func (w *Worker) newReviewer(t *tenancy.Tenant, old *reviewer) *reviewer {
 	if old != nil && reflect.DeepEqual(old.config, r.config) {
 		return old
 	}
-	if r.Reviewer, r.err = moderation.New(r.config, w.deps.Pool, uint32(t.Number)); r.err != nil {
+	if r.Reviewer, r.err = moderation.New(r.config, w.deps.Pool, limiter.Party{Tenant: t.Number}); r.err != nil {
 		r.Reviewer = moderation.Unavailable(r.err)
 	}
 	return r
@@ -281,7 +225,11 @@ func (w *Worker) reconcile(e entity.JournalEntry, questions []uint64) {
 		}
 	}
 	for _, question := range questions {
-		if w.answers[e.Ref][question] != nil || w.count == maxAnswers || w.workers.Context().Err() != nil {
+		if w.answers[e.Ref][question] != nil || w.workers.Context().Err() != nil {
+			continue
+		}
+		slot, err := w.slots.Take(limiter.Party{Tenant: e.Ref.Tenant}, 1)
+		if err != nil {
 			continue
 		}
 		if w.answers[e.Ref] == nil {
@@ -289,9 +237,9 @@ func (w *Worker) reconcile(e entity.JournalEntry, questions []uint64) {
 		}
 		ctx, cancel := context.WithCancel(w.workers.Context())
 		w.answers[e.Ref][question] = cancel
-		w.count++
 		w.metrics.open.Inc()
 		w.workers.Go(func() {
+			defer slot.Release()
 			defer w.drop(e.Ref, question)
 			(&answer{w: w, in: e.Ref, question: question}).run(ctx)
 		})
@@ -305,7 +253,6 @@ func (w *Worker) drop(in entity.Ref, question uint64) {
 	if delete(w.answers[in], question); len(w.answers[in]) == 0 {
 		delete(w.answers, in)
 	}
-	w.count--
 	w.metrics.open.Dec()
 }
 

@@ -6,24 +6,24 @@ import (
 	"testing/synctest"
 	"time"
 
-	"kith/actors/entity"
+	"kith/actors/limiter"
 )
 
 func TestAcquire_FewUsersCannotHoldAllStreams(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		a := newAssistant("ask", Config{MaxStreams: 100}, nil)
+		a := newAssistant("ask", Config{MaxStreams: 100}, nil, nil)
 		var leaves []func()
 		enter := func(person uint64, times int) (entered int) {
 			for range times {
 				ctx, cancel := context.WithTimeout(t.Context(), time.Second)
-				if leave, err := a.Acquire(ctx, entity.Ref{ID: person}); err == nil {
+				if leave, err := a.Acquire(ctx, limiter.Party{Tenant: 1, Account: 1 + person}); err == nil {
 					entered, leaves = entered+1, append(leaves, leave)
 				}
 				cancel()
 			}
 			return entered
 		}
-		for person, want := range []int{25, 25, 3, 1, 1, 1, 1, 1} {
+		for person, want := range []int{21, 10, 5, 3, 1, 1, 1, 1} {
 			if got := enter(uint64(person), 30); got != want {
 				t.Errorf("person %d holds %d streams, want %d", person, got, want)
 			}
@@ -31,8 +31,8 @@ func TestAcquire_FewUsersCannotHoldAllStreams(t *testing.T) {
 		for _, leave := range leaves {
 			leave()
 		}
-		if held := len(a.streams) + len(a.further) + len(a.shares); held != 0 {
-			t.Errorf("%d places are still held, want none", held)
+		if got := enter(0, 30); got != 21 {
+			t.Errorf("after all streams have ended, a user gets %d, want 21", got)
 		}
 	})
 }

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"kith/actors/entity"
+	"kith/actors/limiter"
 	"kith/actors/pb"
 	"kith/actors/policy"
 	"kith/gateway/httpapi"
@@ -45,8 +46,8 @@ func (b *bot) user() *User {
 	return &User{ID: int64(b.caller.Number), IsBot: true, FirstName: cmp.Or(b.Info.GetSettings().GetName(), b.Info.Username), Username: b.Info.Username}
 }
 
-// owner returns the user whose budgets the bot shares. A bot of the operator has its own.
-func (b *bot) owner() entity.Ref { return b.caller.AccountRef() }
+// party returns who pays for the bot's use of shared resources: its owner, or the bot itself if it is the operator's.
+func (b *bot) party() limiter.Party { return limiter.PartyOf(b.caller) }
 
 // A tokenKey is a parsed token, without its secret.
 type tokenKey struct {
@@ -71,7 +72,7 @@ func (s *Service) authenticate(x *httpapi.Exchange) (*request, error) {
 	if !ok {
 		return nil, errUnauthorized
 	}
-	address := ratelimit.AddressOf(x.ClientIP())
+	address := ratelimit.SiteOf(x.ClientIP())
 	switch s.tokens.Get(key) {
 	case tokenWrong:
 		return nil, errUnauthorized
@@ -98,7 +99,10 @@ func (s *Service) authenticate(x *httpapi.Exchange) (*request, error) {
 	s.recordOwnerUse(b)
 	r := s.newRequest(s.ctx, b)
 	r.x = x
-	return r, r.takeRequest()
+	if err := r.takeRequest(); err != nil {
+		return nil, err
+	}
+	return r, x.ChargeConnection(b.party())
 }
 
 // reauthenticate returns errUnauthorized if the bot's token has stopped working since the request began.

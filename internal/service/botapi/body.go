@@ -52,13 +52,13 @@ type upload struct {
 func (r *request) newForm() *form {
 	return &form{
 		values: map[string]any{}, uploads: map[string]*upload{}, newSpool: r.newSpool,
-		json: jsonParser{budget: &r.parsed, owner: r.bot.owner()},
+		json: jsonParser{blocks: r.parsed.EmptyLease(r.bot.party())},
 	}
 }
 
 // close deletes the uploads, and releases the form's reservations.
 func (f *form) close() {
-	f.json.close()
+	f.json.blocks.Release()
 	if f.spool != nil {
 		f.spool.close()
 	}

@@ -7,15 +7,18 @@ import (
 	"strings"
 	"testing"
 
-	"kith/actors/entity"
+	"kith/actors/limiter"
 	"kith/storage/objects"
 )
 
-func newTestForm(t *testing.T, budget *blockBudget, owner uint64) *form {
-	f := &form{values: map[string]any{}, uploads: map[string]*upload{}, json: jsonParser{budget: budget, owner: entity.Ref{ID: owner}}}
+func newBudget() *limiter.Pool { return limiter.NewTenantPool(blockConfig("")) }
+
+func newTestForm(t *testing.T, budget *limiter.Pool, owner uint64) *form {
+	party := limiter.Party{Tenant: 1, Account: owner}
+	f := &form{values: map[string]any{}, uploads: map[string]*upload{}, json: jsonParser{blocks: budget.EmptyLease(party)}}
 	f.newSpool = func() (*spool, error) {
 		file, err := objects.OpenDraft(filepath.Join(t.TempDir(), "spool"), objects.NewKey(), 0)
-		return &spool{file: file, budget: budget, owner: entity.Ref{ID: owner}}, err
+		return &spool{file: file, blocks: budget.EmptyLease(party)}, err
 	}
 	return f
 }
@@ -34,7 +37,7 @@ func TestForm_ReadsFilesWithAnyName(t *testing.T) {
 				Media inputFile `json:"media"`
 			} `json:"media"`
 		}
-		f := newTestForm(t, &blockBudget{}, 1)
+		f := newTestForm(t, newBudget(), 1)
 		defer f.close()
 		if err := errors.Join(f.readBytes("multipart/form-data; boundary=B", []byte(body)), f.decode(&p)); err != nil {
 			t.Fatalf("%s: %v", header, err)
@@ -61,7 +64,7 @@ func TestForm_AcceptsUnescapedJSONStrings(t *testing.T) {
 					Text string `json:"text"`
 				} `json:"a"`
 			}
-			f := newTestForm(t, &blockBudget{}, 1)
+			f := newTestForm(t, newBudget(), 1)
 			if err := errors.Join(f.readBytes(contentType, []byte(body)), f.decode(&p)); err != nil || p.A.Text != want {
 				t.Errorf("%s with %q: text = %q (%v), want %q", contentType, source, p.A.Text, err, want)
 			}
@@ -70,9 +73,9 @@ func TestForm_AcceptsUnescapedJSONStrings(t *testing.T) {
 }
 
 func TestForm_LimitsJSON(t *testing.T) {
-	var budget blockBudget
+	budget := newBudget()
 	read := func(owner uint64, contentType, body string) (*form, error) {
-		f := newTestForm(t, &budget, owner)
+		f := newTestForm(t, budget, owner)
 		return f, errors.Join(f.readBytes(contentType, []byte(body)), f.decode(&struct {
 			A struct{} `json:"a"`
 		}{}))
@@ -107,10 +110,10 @@ func TestNormalizeURL_DropsLongURL(t *testing.T) {
 }
 
 func TestSpool_LimitsEachOwner(t *testing.T) {
-	var budget blockBudget
+	budget := newBudget()
 	var open []*form
 	upload := func(owner uint64) error {
-		f := newTestForm(t, &budget, owner)
+		f := newTestForm(t, budget, owner)
 		open = append(open, f)
 		return f.read("multipart/form-data; boundary=B", strings.NewReader("--B\r\nContent-Disposition: form-data; name=a; filename=a\r\n\r\na\r\n--B--"))
 	}
@@ -128,7 +131,7 @@ func TestSpool_LimitsEachOwner(t *testing.T) {
 	for _, f := range open {
 		f.close()
 	}
-	if budget.total != 0 || len(budget.byOwner) != 0 {
-		t.Errorf("after closing, %d blocks of %d owners are reserved, want none", budget.total, len(budget.byOwner))
+	if used := budget.Stats().Used; used != 0 {
+		t.Errorf("after closing, %d blocks are reserved, want none", used)
 	}
 }

@@ -88,8 +88,11 @@ func (r *request) storeFile(owner entity.Caller, kind mediaKind, file *upload) (
 	}
 	content := newFileContent(kind, ref, stored.Kind)
 	if kind != kindDocument && isPlayable(stored.Kind) {
-		r.probes <- struct{}{}
-		defer func() { <-r.probes }()
+		release, err := r.probes.Acquire(r.ctx, r.bot.party())
+		if err != nil {
+			return nil, err
+		}
+		defer release()
 		setProperties(content, media.Probe(file, file.Size()))
 	}
 	return content, nil

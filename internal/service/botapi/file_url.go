@@ -72,7 +72,7 @@ func (r *request) mayFetch(u *url.URL) bool {
 
 func (r *request) fileClient() *http.Client {
 	return &http.Client{
-		Transport: r.Pool.Transport(uint32(r.bot.caller.Tenant), r.bot.InsecureUrls),
+		Transport: r.Pool.Transport(r.bot.party(), r.bot.InsecureUrls),
 		Timeout:   fetchTimeout,
 		CheckRedirect: func(req *http.Request, via []*http.Request) error {
 			if len(via) > maxFetchRedirects || !r.mayFetch(req.URL) {

@@ -80,7 +80,7 @@ func (r *request) startPoll(req *pb.PollBotUpdatesRequest) (*pb.PollBotUpdatesRe
 
 // awaitUpdates waits on an empty queue. It returns an empty list at the timeout or at shutdown.
 func (r *request) awaitUpdates(poll *longPoll, limit int, timeout time.Duration) ([]*Update, error) {
-	if !r.x.BeginLongPoll(r.LongPolls()) {
+	if !r.x.BeginLongPoll(r.LongPolls(), r.bot.party()) {
 		return nil, tooManyRequests(pollRetryAfter)
 	}
 	defer r.x.EndLongPoll()

@@ -43,9 +43,7 @@ func (h inlineHandler) query(user entity.Caller, req *pb.InlineQueryRequest) (*p
 	ctx, cancel := context.WithTimeout(h.ctx, inlineQueryTTL)
 	defer cancel()
 	w := &inlineWaiter{queryID: rand.Text(), answer: make(chan *pb.InlineQueryResponse, 1), cancel: cancel}
-	if !h.inline.addWaiter(user.Ref(), w) {
-		return nil, entity.ErrServerOverloaded
-	}
+	h.inline.addWaiter(user.Ref(), w)
 	defer h.inline.removeWaiter(user.Ref(), w)
 	if _, err := callAs[*pb.StartInlineQueryResponse](h.Service, user, &pb.StartInlineQueryRequest{QueryId: w.queryID, Query: req}); err != nil {
 		return nil, err

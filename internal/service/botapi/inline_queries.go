@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"kith/actors/entity"
+	"kith/actors/limiter"
 	"kith/actors/pb"
 	"kith/internal/workgroup"
 )
@@ -15,8 +16,6 @@ const (
 	inlineQueryTTL = 10 * time.Second
 	// maxInlineQueries limits the queries in a node's memory to about 30 MB.
 	maxInlineQueries = 20_000
-	// maxInlineWaiters limits the users who wait on one node, because each holds an HTTP connection.
-	maxInlineWaiters = 512
 	// maxSignalDelay is how long a follower waits for a query's signal, which the Raft log can overtake.
 	maxSignalDelay     = time.Second
 	signalPollInterval = 10 * time.Millisecond
@@ -24,6 +23,8 @@ const (
 
 // inlineQueries holds the cluster's recent queries, and the users who wait for an answer on this node.
 type inlineQueries struct {
+	slots *limiter.Pool // one for each entry of byID
+
 	mu      sync.Mutex // guards the fields below
 	byID    map[string]*recentQuery
 	waiters map[entity.Ref]*inlineWaiter // by user
@@ -40,22 +41,25 @@ type inlineWaiter struct {
 	cancel  context.CancelFunc
 }
 
-func newInlineQueries() *inlineQueries {
-	return &inlineQueries{byID: map[string]*recentQuery{}, waiters: map[entity.Ref]*inlineWaiter{}}
+func newInlineQueries(pools *limiter.Limiter) *inlineQueries {
+	slots := pools.NewPool(limiter.Config{Name: "inline_queries", Capacity: maxInlineQueries})
+	return &inlineQueries{slots: slots, byID: map[string]*recentQuery{}, waiters: map[entity.Ref]*inlineWaiter{}}
 }
 
 // add keeps a query for inlineQueryTTL, if there is room.
 func (s *inlineQueries) add(user entity.Ref, q *pb.InlineQueryStarted) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if len(s.byID) == maxInlineQueries {
+	slot, err := s.slots.Take(limiter.Party{Tenant: user.Tenant, Account: user.ID}, 1)
+	if err != nil {
 		return
 	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	s.byID[q.QueryId] = &recentQuery{q, user}
 	time.AfterFunc(inlineQueryTTL, func() {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		delete(s.byID, q.QueryId)
+		slot.Release()
 	})
 }
 
@@ -89,17 +93,14 @@ func (s *inlineQueries) deliver(answer *pb.InlineQueryAnswered) {
 	}
 }
 
-// addWaiter cancels the user's previous wait and registers w. It returns false if too many users are waiting.
-func (s *inlineQueries) addWaiter(user entity.Ref, w *inlineWaiter) bool {
+// addWaiter cancels the user's previous wait and registers w.
+func (s *inlineQueries) addWaiter(user entity.Ref, w *inlineWaiter) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if previous := s.waiters[user]; previous != nil {
 		previous.cancel()
-	} else if len(s.waiters) == maxInlineWaiters {
-		return false
 	}
 	s.waiters[user] = w
-	return true
 }
 
 func (s *inlineQueries) removeWaiter(user entity.Ref, w *inlineWaiter) {

@@ -7,9 +7,8 @@ import (
 	"fmt"
 	"io"
 	"strings"
-	"time"
 
-	"kith/actors/entity"
+	"kith/actors/limiter"
 )
 
 // Decoded JSON can take 70 times the memory of its text. These limits keep a request to about 10 MB.
@@ -24,11 +23,10 @@ const (
 
 // A jsonParser parses all JSON of one request, within the limits above.
 type jsonParser struct {
-	budget        *blockBudget
-	owner         entity.Ref
-	bytes, blocks int64
-	tokens        int
-	exceeded      error // set if parse failed because of a limit
+	blocks   limiter.Lease
+	bytes    int64
+	tokens   int
+	exceeded error // set if parse failed because of a limit
 }
 
 // unquote parses a string as JSON, and returns nil if that fails. It returns other values unchanged.
@@ -87,12 +85,11 @@ func (p *jsonParser) reserve(text []byte) error {
 	if len(text) > maxRepairedBytes {
 		return errTooLarge
 	}
-	for p.bytes += int64(len(text)); p.blocks < min(p.bytes/jsonBlockBytes, maxJSONBlocks); p.blocks++ {
-		if !p.budget.take(p.owner) {
-			return tooManyRequests(time.Second)
-		}
+	p.bytes += int64(len(text))
+	if err := resizeLease(&p.blocks, min(p.bytes/jsonBlockBytes, maxJSONBlocks)); err != nil {
+		return err
 	}
-	if p.blocks == 0 {
+	if p.blocks.Units() == 0 {
 		return nil
 	}
 	for decoder := newJSONDecoder(text); p.tokens <= maxJSONTokens; p.tokens++ {
@@ -101,12 +98,6 @@ func (p *jsonParser) reserve(text []byte) error {
 		}
 	}
 	return errTooLarge
-}
-
-func (p *jsonParser) close() {
-	if p.blocks > 0 {
-		p.budget.release(p.owner, p.blocks)
-	}
 }
 
 func newJSONDecoder(text []byte) *json.Decoder {

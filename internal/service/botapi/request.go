@@ -106,12 +106,13 @@ func call[Resp proto.Message](r *request, req proto.Message) (resp Resp, err err
 		return resp, refused
 	}
 	bucket, policy := ratelimit.UserOf(c.Caller), r.bot.policy
-	if refused := r.Requests.ReserveMemory(bucket, c.Method.ReservedBytes); refused != nil {
+	memory, refused := r.Requests.ReserveMemory(r.bot.party(), c.Method.ReservedBytes)
+	if refused != nil {
 		return resp, refused
 	}
 	done := make(chan entity.Result, 1)
 	r.Node.Submit(c, func(result entity.Result) {
-		r.Requests.ReleaseMemory(bucket, c.Method.ReservedBytes)
+		memory.Release()
 		r.Requests.Charge(bucket, policy, result, r.Now)
 		done <- result
 	})

@@ -22,6 +22,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/invoke"
+	"kith/actors/limiter"
 	"kith/actors/tenancy"
 	"kith/gateway/httpapi"
 	"kith/gateway/ratelimit"
@@ -54,9 +55,9 @@ type Service struct {
 	metrics *metrics
 	limits  limits
 	tokens  *ratelimit.Cache[tokenKey, tokenState]
-	spooled blockBudget
-	parsed  blockBudget
-	probes  chan struct{} // a semaphore of size maxProbes
+	spooled *limiter.Pool // blocks of disk space
+	parsed  *limiter.Pool // blocks of memory
+	probes  *limiter.Queue
 
 	inline   *inlineQueries
 	polls    longPolls
@@ -72,8 +73,12 @@ func New(deps Deps) (*Service, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Service{Deps: deps, methods: methodsByName(), metrics: m, limits: newLimits(), inline: newInlineQueries()}
-	s.probes = make(chan struct{}, maxProbes)
+	s := &Service{Deps: deps, methods: methodsByName(), metrics: m, limits: newLimits()}
+	pools := deps.Tenants.Limiter()
+	s.spooled = pools.NewPool(blockConfig("bot_uploads"))
+	s.parsed = pools.NewPool(blockConfig("bot_request_memory"))
+	s.probes = pools.NewQueue(limiter.Config{Name: "bot_media_probes", Capacity: maxNodeBlocks}, maxProbes)
+	s.inline = newInlineQueries(pools)
 	s.tokens = ratelimit.NewCache[tokenKey, tokenState](maxKnownTokens)
 	s.ctx, s.stop = context.WithCancelCause(context.Background())
 	s.webhooks = newWebhookDispatcher(s)

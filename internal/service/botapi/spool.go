@@ -3,10 +3,9 @@ package botapi
 import (
 	"io"
 	"net/http"
-	"sync"
 	"time"
 
-	"kith/actors/entity"
+	"kith/actors/limiter"
 	"kith/storage/objects"
 )
 
@@ -24,19 +23,17 @@ var errCannotSpool = newError(http.StatusInsufficientStorage, "the server cannot
 type spool struct {
 	file   *objects.Draft
 	size   int64
-	budget *blockBudget
-	owner  entity.Ref
-	blocks int64 // reserved in budget
+	blocks limiter.Lease
 }
 
 func (r *request) newSpool() (*spool, error) {
-	s := &spool{budget: &r.spooled, owner: r.bot.owner()}
+	s := &spool{blocks: r.spooled.EmptyLease(r.bot.party())}
 	err := s.reserve(1)
 	if err != nil {
 		return nil, err
 	}
 	if s.file, err = r.Files.CreateTemp(r.bot.caller, maxUploadBytes); err != nil {
-		s.budget.release(s.owner, s.blocks)
+		s.blocks.Release()
 		return nil, errCannotSpool
 	}
 	return s, nil
@@ -67,45 +64,22 @@ func (s *spool) reserve(size int64) error {
 	if size > maxUploadBytes {
 		return errTooLarge
 	}
-	for ; s.blocks*spoolBlockBytes < size; s.blocks++ {
-		if !s.budget.take(s.owner) {
-			return tooManyRequests(time.Second)
-		}
-	}
-	return nil
+	return resizeLease(&s.blocks, (size+spoolBlockBytes-1)/spoolBlockBytes)
 }
 
 func (s *spool) close() {
 	_ = s.file.Close() // The content is no longer needed.
-	s.budget.release(s.owner, s.blocks)
+	s.blocks.Release()
 }
 
-// A blockBudget counts the blocks of disk space or memory that requests have reserved.
-type blockBudget struct {
-	mu      sync.Mutex // guards the fields below
-	total   int64
-	byOwner map[entity.Ref]int64
+func blockConfig(name string) limiter.Config {
+	return limiter.Config{Name: name, Capacity: maxNodeBlocks, PerAccount: maxOwnerBlocks}
 }
 
-func (b *blockBudget) take(owner entity.Ref) bool {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if b.total == maxNodeBlocks || b.byOwner[owner] == maxOwnerBlocks {
-		return false
+// resizeLease is like lease.Resize, with an error in Telegram's format.
+func resizeLease(lease *limiter.Lease, blocks int64) error {
+	if err := lease.Resize(blocks); err != nil {
+		return tooManyRequests(time.Second)
 	}
-	if b.byOwner == nil {
-		b.byOwner = map[entity.Ref]int64{}
-	}
-	b.total++
-	b.byOwner[owner]++
-	return true
-}
-
-func (b *blockBudget) release(owner entity.Ref, blocks int64) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.total -= blocks
-	if b.byOwner[owner] -= blocks; b.byOwner[owner] == 0 {
-		delete(b.byOwner, owner)
-	}
+	return nil
 }

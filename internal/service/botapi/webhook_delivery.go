@@ -2,7 +2,6 @@ package botapi
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -11,7 +10,6 @@ import (
 	"net/http"
 	"time"
 
-	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/internal/outbound"
 )
@@ -74,9 +72,7 @@ func (r *request) postUpdate(ctx context.Context, webhook *pb.BotWebhook, u *Upd
 	if err != nil {
 		return webhookReply{}, err
 	}
-	// An owner's bots have one share of the pool, so that creating more bots gains no connections.
-	share := entity.UserNumber(r.bot.caller.Tenant, cmp.Or(r.bot.OwnerId, r.bot.caller.User))
-	resp, err := r.webhooks.pool.Transport(uint32(share), r.bot.InsecureUrls).RoundTrip(req)
+	resp, err := r.webhooks.pool.Transport(r.bot.party(), r.bot.InsecureUrls).RoundTrip(req)
 	if err != nil {
 		return webhookReply{}, describeTransportError(err)
 	}

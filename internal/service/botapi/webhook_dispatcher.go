@@ -24,7 +24,8 @@ type webhookDispatcher struct {
 }
 
 func newWebhookDispatcher(s *Service) *webhookDispatcher {
-	return &webhookDispatcher{service: s, group: workgroup.New(s.Log), pool: outbound.NewPool(), workers: map[entity.Ref]*webhookWorker{}}
+	pool := outbound.NewPool(s.Tenants.Limiter(), "bot_webhooks")
+	return &webhookDispatcher{service: s, group: workgroup.New(s.Log), pool: pool, workers: map[entity.Ref]*webhookWorker{}}
 }
 
 // wake makes a bot's worker check the queue, and starts the worker if necessary.

@@ -74,7 +74,7 @@ func (s *Service) authenticate(x *httpapi.Exchange) (tribe uint64, p *httpapi.Pr
 	if p != nil {
 		return 0, p
 	}
-	if wait := s.buckets.Take(calendarClient{ratelimit.AddressOf(x.ClientIP()), address}, calendarRate, s.now()); wait > 0 {
+	if wait := s.buckets.Take(calendarClient{ratelimit.SiteOf(x.ClientIP()), address}, calendarRate, s.now()); wait > 0 {
 		return 0, httpapi.TooManyRequests(wait)
 	}
 	x.Caller.User, x.Caller.Number = reply.(*pb.CalendarOwnerResponse).UserId, address.Owner.ID

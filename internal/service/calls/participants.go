@@ -12,6 +12,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/invoke"
+	"kith/actors/limiter"
 	"kith/actors/pb"
 	"kith/internal/workgroup"
 )
@@ -61,7 +62,7 @@ func (s *Service) admit(req admitRequest) ([]*pb.IceServer, error) {
 		all = all[1:]
 	}
 	s.admitted[p.Caller.Ref()] = all
-	return s.issue(p.callName(), s.idOf(p), req.Host, credentialTTL), nil
+	return s.issue(limiter.PartyOf(p.Caller), p.callName(), s.idOf(p), req.Host, credentialTTL), nil
 }
 
 // Run calls Sweep periodically until ctx is done. It polls because CallChanged signals can be lost.

@@ -25,6 +25,7 @@ import (
 	"kith/actors/cluster"
 	"kith/actors/entity"
 	"kith/actors/invoke"
+	"kith/actors/limiter"
 	"kith/actors/pb"
 	"kith/gateway/httpapi"
 	"kith/internal/turnrelay"
@@ -50,6 +51,7 @@ type Deps struct {
 	Node          *cluster.Node
 	DefaultListen string // used if Config.Listen is empty
 	Secret        []byte // keys the hashes that identify participants to a relay
+	Limiter       *limiter.Limiter
 	Log           *slog.Logger
 	Metrics       prometheus.Registerer
 }
@@ -89,7 +91,7 @@ func (s *Service) readExternalSecret() error {
 }
 
 func (s *Service) listen() (err error) {
-	cfg := turnrelay.Config{Listen: cmp.Or(s.config.Listen, s.DefaultListen), MaxMbit: s.config.MaxMbit, Metrics: s.Metrics, Now: time.Now}
+	cfg := turnrelay.Config{Listen: cmp.Or(s.config.Listen, s.DefaultListen), MaxMbit: s.config.MaxMbit, Limiter: s.Limiter, Metrics: s.Metrics, Now: time.Now}
 	s.relay, err = turnrelay.Listen(cfg)
 	if errors.Is(err, syscall.EADDRINUSE) && s.config.Listen == "" { // A port that the operator never chose must not stop messaging.
 		s.Log.Warn("the call relay's default port is in use, so it uses a random one; set calls.listen to a port that your firewall allows", "default", cfg.Listen)
@@ -126,7 +128,7 @@ func (s *Service) Check(host string) []*pb.IceServer {
 	if s.relay != nil {
 		time.AfterFunc(checkTTL, func() { s.relay.Revoke(id) })
 	}
-	return s.issue(id, id, host, checkTTL)
+	return s.issue(limiter.Party{}, id, id, host, checkTTL)
 }
 
 // Answer implements httpapi.Handler.
@@ -144,7 +146,7 @@ func (s *Service) Answer(from *httpapi.RequestInfo, message proto.Message) (prot
 		return s.joinSFU(p)
 	}
 	if s.relay == nil {
-		return newResponse(s.issue(p.callName(), s.idOf(p), "", credentialTTL), assigned), nil
+		return newResponse(s.issue(limiter.PartyOf(p.Caller), p.callName(), s.idOf(p), "", credentialTTL), assigned), nil
 	}
 	return s.joinRelay(ctx, p, from.Host, assigned)
 }
@@ -182,12 +184,12 @@ func newResponse(servers []*pb.IceServer, assigned *pb.AssignCallRelayResponse) 
 }
 
 // issue returns this node's relay or the external one, with new credentials.
-func (s *Service) issue(call, id, host string, ttl time.Duration) []*pb.IceServer {
+func (s *Service) issue(party limiter.Party, call, id, host string, ttl time.Duration) []*pb.IceServer {
 	if s.relay == nil {
 		username, password := turnrelay.Credentials(s.externalSecret, id, ttl)
 		return []*pb.IceServer{{Urls: s.config.TURNURLs, Username: username, Credential: password}}
 	}
-	username, password := s.relay.Admit(call, id, ttl)
+	username, password := s.relay.Admit(party, call, id, ttl)
 	link := "turn:" + publicAddress(s.config.PublicAddress, s.relay.Addr(), host)
 	// Browsers also use a TURN server for STUN, so direct calls need no stun: URL.
 	return []*pb.IceServer{{Urls: []string{link + "?transport=udp", link + "?transport=tcp"}, Username: username, Credential: password}}

@@ -49,7 +49,7 @@ func uploadFile(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	end, err := r.transfers.begin(r.x.Caller.Tenant)
+	end, err := r.beginTransfer()
 	if err != nil {
 		return nil, err
 	}

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"kith/actors/entity"
+	"kith/actors/limiter"
 	"kith/actors/tenancy"
 	"kith/gateway/httpapi"
 	"kith/internal/service/files"
@@ -47,11 +48,14 @@ type Deps struct {
 type Service struct {
 	Deps
 	routes    []route
-	transfers transferLimiter
+	transfers *limiter.Pool
 }
 
 // New returns a Service.
-func New(deps Deps) *Service { return &Service{Deps: deps, routes: allRoutes()} }
+func New(deps Deps) *Service {
+	transfers := deps.Tenants.Limiter().NewPool(limiter.Config{Name: "easemob_transfers", Capacity: maxTransfers})
+	return &Service{Deps: deps, routes: allRoutes(), transfers: transfers}
+}
 
 // Mount adds the REST API to h.
 func (s *Service) Mount(h *httpapi.Server) error {

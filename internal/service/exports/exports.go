@@ -13,6 +13,7 @@ import (
 	"github.com/valyala/fasthttp"
 
 	"kith/actors/entity"
+	"kith/actors/limiter"
 	"kith/gateway/httpapi"
 	"kith/gateway/ratelimit"
 	"kith/gateway/wire"
@@ -35,12 +36,15 @@ const (
 	exportRules = "Accounts.Export"
 
 	// maxExports limits concurrent export downloads, each of which uses several megabytes and up to half a
-	// core. Every tenant is allowed one download regardless of this limit.
-	maxExports = 4
+	// core.
+	maxExports = 8
 
-	// exportCooldown is the period after a download in which the same user can start another only if most
-	// slots are free. It prevents a few users from occupying all slots by stalling and restarting.
+	// exportCooldown is the period after a download in which the user shares one account's slots with all
+	// such users. It prevents a few users from occupying all slots by stalling and restarting.
 	exportCooldown = time.Hour
+
+	// repeatAccount is that account. No user has its number.
+	repeatAccount = 1 << 63
 
 	// minContendedRate is the speed in bytes per second below which a download can be preempted when all
 	// slots are taken. Mobile networks exceed it. The minimum speed of all attachments is not enough,
@@ -50,6 +54,8 @@ const (
 
 // activeDownloads tracks the export downloads in progress, at most one per user.
 type activeDownloads struct {
+	slots *limiter.Pool
+
 	mu    sync.Mutex // guards the fields below
 	who   map[ratelimit.User]*exportSlot
 	ended map[ratelimit.User]time.Time // end times of the downloads within the last exportCooldown
@@ -62,8 +68,9 @@ type exportSlot struct {
 	stop  func() // aborts the download
 
 	// Guarded by exports.mu.
-	replaces *exportSlot // the slow download that this one is about to preempt
-	replaced bool        // whether another download has claimed this slot
+	lease    limiter.Lease // empty until the download that this one preempts has handed over its own
+	replaces *exportSlot   // the slow download that this one is about to preempt
+	replaced bool          // whether another download has claimed this slot
 }
 
 // begin reserves a download slot for a user. It may claim the slot of a slow download, which makeRoom then
@@ -73,20 +80,23 @@ func (e *activeDownloads) begin(who ratelimit.User, mine *exportSlot) *httpapi.P
 	defer e.mu.Unlock()
 	maps.DeleteFunc(e.ended, func(_ ratelimit.User, at time.Time) bool { return mine.began.Sub(at) >= exportCooldown })
 	_, again := e.ended[who]
-	most := maxExports
-	if again {
-		most /= 2
-	}
-	switch taken, slow := e.occupancy(who.Tenant, mine.began); {
-	case e.who[who] != nil:
+	if e.who[who] != nil {
 		return httpapi.ProblemOf(errExportDownloadInProgress)
-	case taken < most || !e.has(who.Tenant):
-	case slow != nil && !again:
+	}
+	party := limiter.Party{Tenant: who.Tenant, Account: who.Number}
+	if again {
+		party.Account = repeatAccount
+	}
+	lease, err := e.slots.Take(party, 1)
+	mine.lease = lease
+	if err != nil {
+		slow := e.slowest(who.Tenant, err == errTooManyExportDownloads, mine.began)
+		if slow == nil || again {
+			p := httpapi.ProblemOf(errTooManyExportDownloads)
+			p.RetryAfter = time.Minute
+			return p
+		}
 		mine.replaces, slow.replaced = slow, true
-	default:
-		p := httpapi.ProblemOf(errTooManyExportDownloads)
-		p.RetryAfter = time.Minute
-		return p
 	}
 	if e.who == nil {
 		e.who, e.ended = map[ratelimit.User]*exportSlot{}, map[ratelimit.User]time.Time{}
@@ -100,40 +110,33 @@ func (e *activeDownloads) makeRoom(mine *exportSlot) {
 	e.mu.Lock()
 	slow := mine.replaces
 	mine.replaces = nil
+	if slow != nil {
+		mine.lease, slow.lease = slow.lease, mine.lease
+	}
 	e.mu.Unlock()
 	if slow != nil {
 		slow.stop()
 	}
 }
 
-// occupancy returns the number of slots in use, and the tenant's download that lags furthest behind
-// minContendedRate, if any. The caller holds mu.
-func (e *activeDownloads) occupancy(t entity.Tenant, now time.Time) (taken int, slow *exportSlot) {
+// slowest returns the download that lags furthest behind minContendedRate, or nil. It considers other tenants than t
+// only if all slots are taken. The caller holds mu.
+func (e *activeDownloads) slowest(t entity.Tenant, isFull bool, now time.Time) (slow *exportSlot) {
+	earliest := now
 	for who, p := range e.who {
-		if p.replaced {
-			continue
-		}
-		if taken++; who.Tenant == t && httpapi.TransferDeadline(p.began, p.bytes.Load(), minContendedRate).Before(now) {
-			slow, now = p, httpapi.TransferDeadline(p.began, p.bytes.Load(), minContendedRate)
+		deadline := httpapi.TransferDeadline(p.began, p.bytes.Load(), minContendedRate)
+		if !p.replaced && (isFull || who.Tenant == t) && deadline.Before(earliest) {
+			slow, earliest = p, deadline
 		}
 	}
-	return taken, slow
-}
-
-// has reports whether the tenant has a download in progress. The caller holds mu.
-func (e *activeDownloads) has(t entity.Tenant) bool {
-	for who := range e.who {
-		if who.Tenant == t {
-			return true
-		}
-	}
-	return false
+	return slow
 }
 
 // end releases a user's slot. at is the time the download ended, or zero if it never started.
 func (e *activeDownloads) end(who ratelimit.User, at time.Time) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
+	e.who[who].lease.Release()
 	if slow := e.who[who].replaces; slow != nil {
 		slow.replaced = false
 	}
@@ -146,6 +149,12 @@ func (e *activeDownloads) end(who ratelimit.User, at time.Time) {
 type Service struct {
 	Exporter Exporter
 	exports  activeDownloads
+}
+
+// New returns a Service.
+func New(exporter Exporter, limits *limiter.Limiter) *Service {
+	slots := limits.NewPool(limiter.Config{Name: "exports", Capacity: maxExports, ErrFull: errTooManyExportDownloads})
+	return &Service{Exporter: exporter, exports: activeDownloads{slots: slots}}
 }
 
 // Mount adds the download route to h.

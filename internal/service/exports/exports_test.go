@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"kith/actors/entity"
+	"kith/actors/limiter"
 	"kith/gateway/httpapi/httpapitest"
 	"kith/gateway/ratelimit"
 )
@@ -34,14 +35,23 @@ func (c *fakeExporter) Export(to io.Writer, who entity.Caller, language string, 
 
 type fixture struct {
 	*httpapitest.Server
-	service Service
+	service *Service
 	copies  fakeExporter
+}
+
+// testSlots is the number of concurrent downloads in these tests.
+const testSlots = 4
+
+// newDownloads returns the downloads of a server with one tenant.
+func newDownloads() activeDownloads {
+	return activeDownloads{slots: limiter.NewTenantPool(limiter.Config{Capacity: testSlots, ErrFull: errTooManyExportDownloads})}
 }
 
 func start(t *testing.T) *fixture {
 	t.Helper()
 	fx := &fixture{}
-	fx.service.Exporter = &fx.copies
+	fx.service = New(&fx.copies, nil)
+	fx.service.exports = newDownloads()
 	fx.Server = httpapitest.Start(t, fx.service.Mount)
 	return fx
 }
@@ -81,7 +91,7 @@ func TestExport_LimitsConcurrency(t *testing.T) {
 	}
 	people := []string{"ann", "bob", "cat", "dan"}
 	var open []*http.Response
-	for _, user := range people[:maxExports] {
+	for _, user := range people[:testSlots] {
 		open = append(open, fx.export(t, user))
 	}
 	for user, want := range map[string]int{"ann": http.StatusConflict, "eve": http.StatusServiceUnavailable} {
@@ -133,31 +143,19 @@ func TestExport_EndsOnSignOut(t *testing.T) {
 	}
 }
 
-func TestExport_ReservesSlotPerTenant(t *testing.T) {
-	t.Parallel()
-	var e activeDownloads
-	now := time.Now()
-	for i := range uint64(maxExports) {
-		e.begin(ratelimit.User{Tenant: 1, Number: i}, &exportSlot{began: now})
-	}
-	if first, second := e.begin(ratelimit.User{Tenant: 2, Number: 1}, &exportSlot{began: now}), e.begin(ratelimit.User{Tenant: 2, Number: 2}, &exportSlot{began: now}); first != nil || second == nil {
-		t.Errorf("another tenant gets %v and %v, want one download", first, second)
-	}
-}
-
 // Each of them stalls until the server gives up, and begins again at once.
 func TestExport_RepeatsLeaveCapacity(t *testing.T) {
 	t.Parallel()
-	var e activeDownloads
+	e := newDownloads()
 	now := time.Now()
 	for range 2 {
-		for i := range uint64(2 * maxExports) {
+		for i := range uint64(2 * testSlots) {
 			if who := (ratelimit.User{Tenant: 1, Number: i}); e.begin(who, &exportSlot{began: now}) == nil {
 				e.end(who, now)
 			}
 		}
 	}
-	for i := range uint64(2 * maxExports) {
+	for i := range uint64(2 * testSlots) {
 		e.begin(ratelimit.User{Tenant: 1, Number: i}, &exportSlot{began: now})
 	}
 	if p := e.begin(ratelimit.User{Tenant: 1, Number: 100}, &exportSlot{began: now}); p != nil {
@@ -192,7 +190,7 @@ func TestExport_EvictsSlowDownload(t *testing.T) {
 	fx.service.exports.mu.Unlock()
 
 	fx.copies.permit = func() error { return &entity.Error{Code: entity.NotFound, Msg: "there is no copy"} }
-	for range maxExports + 1 {
+	for range testSlots + 1 {
 		if got := fx.export(t, "fay").StatusCode; got != http.StatusNotFound {
 			t.Fatalf("somebody without a copy gets %d", got)
 		}
@@ -214,9 +212,9 @@ func TestExport_EvictsSlowDownload(t *testing.T) {
 
 func TestExport_EvictedDownloadStopsNoOther(t *testing.T) {
 	t.Parallel()
-	var e activeDownloads
+	e := newDownloads()
 	now := time.Now()
-	for i := range uint64(maxExports + 1) {
+	for i := range uint64(testSlots + 1) {
 		if e.begin(ratelimit.User{Tenant: 1, Number: i}, &exportSlot{began: now}); i == 0 {
 			e.end(ratelimit.User{Tenant: 1}, now)
 		}

@@ -103,7 +103,7 @@ func (s *Service) verdict(sc *scanner, req scanRequest) (refused *bool, err erro
 	if err != nil {
 		return nil, err
 	}
-	release, err := s.Pool.Acquire(uint32(sc.number))
+	release, err := s.Pool.Acquire(limiter.Party{Tenant: sc.number})
 	if err != nil {
 		return nil, err
 	}

@@ -15,6 +15,7 @@ import (
 	"kith/actors/entity"
 	"kith/actors/feature/payments"
 	"kith/actors/invoke"
+	"kith/actors/limiter"
 	"kith/actors/pb"
 	"kith/gateway/httpapi"
 	"kith/internal/outbound"
@@ -70,7 +71,7 @@ func (s *Service) provider(tenant entity.Tenant, merchant *pb.MerchantAccount) p
 	if merchant.Fake {
 		account.URL, account.WebhookSecret = s.FakeURL, cmp.Or(account.WebhookSecret, payment.FakeWebhookSecret)
 	}
-	return payment.New(account, s.Pool.Transport(uint32(tenant), account.URL != ""))
+	return payment.New(account, s.Pool.Transport(limiter.Party{Tenant: tenant}, account.URL != ""))
 }
 
 func call[Resp proto.Message](ctx context.Context, s *Service, caller entity.Caller, req proto.Message) (Resp, error) {

@@ -19,6 +19,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/invoke"
+	"kith/actors/limiter"
 	"kith/actors/mutant"
 	"kith/actors/pb"
 	"kith/actors/tenancy"
@@ -166,7 +167,7 @@ func (s *Service) run(t *tenancy.Tenant, do func(*operation) error) error {
 	defer cancel()
 	account := s.Account(t)
 	isFake := account.URL != "" // It listens on a private address.
-	err := do(&operation{Service: s, ctx: ctx, tenant: t, provider: payment.New(account, s.Pool.Transport(uint32(t.Number), isFake))})
+	err := do(&operation{Service: s, ctx: ctx, tenant: t, provider: payment.New(account, s.Pool.Transport(limiter.Party{Tenant: t.Number}, isFake))})
 	if _, public := errors.AsType[*entity.Error](err); public || err == nil {
 		return err
 	}

@@ -16,7 +16,7 @@ import (
 
 	"golang.org/x/net/publicsuffix"
 
-	"kith/actors/entity"
+	"kith/actors/limiter"
 )
 
 // The time and redirect limits apply to a page, and again to its image. Sizes apply both before and after
@@ -32,8 +32,8 @@ const (
 const userAgent = "Mozilla/5.0 (compatible; Kithbot; link preview)"
 
 // transport checks the address of every request, including redirects.
-func (s *Service) transport(tenant entity.Tenant) http.RoundTripper {
-	return guardedTransport{s.Pool.Transport(uint32(tenant), false), s.Pool.Transport(uint32(tenant), true), s.PrivateHosts}
+func (s *Service) transport(party limiter.Party) http.RoundTripper {
+	return guardedTransport{s.Pool.Transport(party, false), s.Pool.Transport(party, true), s.PrivateHosts}
 }
 
 // guardedTransport reaches only privateHosts, and the web ports of public addresses. Other ports could

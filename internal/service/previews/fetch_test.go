@@ -15,7 +15,8 @@ import (
 	"testing/iotest"
 	"time"
 
-	"kith/gateway/ratelimit"
+	"kith/actors/entity"
+	"kith/actors/limiter"
 	"kith/internal/outbound"
 )
 
@@ -64,10 +65,10 @@ func TestParsePage(t *testing.T) {
 // startSite starts a site, and returns a function that fetches one of its pages. The timeout is long,
 // so only the other limits can end a fetch.
 func startSite(t *testing.T, serve http.HandlerFunc) func(path string) (page, error) {
-	site, pool := httptest.NewServer(serve), outbound.NewPool()
+	site, pool := httptest.NewServer(serve), outbound.NewPool(nil, "")
 	t.Cleanup(site.Close)
 	t.Cleanup(pool.Close)
-	transport := New(Deps{Config: Config{PrivateHosts: []string{site.Listener.Addr().String()}}, Pool: pool}).transport(1)
+	transport := New(Deps{Config: Config{PrivateHosts: []string{site.Listener.Addr().String()}}, Pool: pool}).transport(limiter.Party{Tenant: 1})
 	return func(path string) (page, error) { return fetchPage(t.Context(), transport, time.Hour, site.URL+path) }
 }
 
@@ -224,14 +225,14 @@ func TestAcquire(t *testing.T) {
 	}{
 		{"one user at once", 1, false, maxUserFetches},
 		{"one user in sequence", 1, true, fetchesPerMinute},
-		{"many users at once", 100, false, maxFetches},
+		{"many users at once", 100, false, maxFetches * 9 / 16}, // The rest is for other tenants.
 		{"many users in sequence", 100, true, 100},
 	} {
 		s, got := New(Deps{}), 0
 		for i := range uint64(100) {
-			if release, err := s.acquire(ratelimit.User{Number: i % c.users}, now); err == nil {
+			if lease, err := s.acquire(entity.UserCaller(1, fmt.Sprint("user", i%c.users), "phone"), now); err == nil {
 				if got++; c.finishes {
-					release()
+					lease.Release()
 				}
 			}
 		}

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"net"
 	"strconv"
-	"sync"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -16,6 +15,7 @@ import (
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/invoke"
+	"kith/actors/limiter"
 	"kith/actors/pb"
 	"kith/gateway/httpapi"
 	"kith/gateway/ratelimit"
@@ -26,7 +26,7 @@ import (
 const (
 	// maxFetches limits a node's concurrent fetches, each of which can hold a few times maxImageBytes.
 	maxFetches = 32
-	// maxUserFetches limits one user's concurrent fetches, so that no user can occupy every slot.
+	// maxUserFetches limits one user's concurrent fetches.
 	maxUserFetches = 3
 	// fetchesPerMinute limits one user's fetches, so that the server cannot be used to flood a site.
 	fetchesPerMinute = 30
@@ -64,23 +64,24 @@ type Deps struct {
 	Node     invoke.Submitter
 	Files    *files.Service
 	Pool     *outbound.Pool
+	Limiter  *limiter.Limiter
 }
 
 // Service fetches link previews. It is safe for concurrent use.
 type Service struct {
 	Deps
-	rates ratelimit.Buckets[ratelimit.User]
-	ctx   context.Context
-	stop  context.CancelFunc
-
-	mu      sync.Mutex // guards the fields below
-	total   int
-	running map[ratelimit.User]int
+	rates   ratelimit.Buckets[ratelimit.User]
+	fetches *limiter.Pool
+	ctx     context.Context
+	stop    context.CancelFunc
 }
 
 // New returns a Service.
 func New(deps Deps) *Service {
-	s := &Service{Deps: deps, rates: ratelimit.NewBuckets[ratelimit.User](), running: map[ratelimit.User]int{}}
+	s := &Service{Deps: deps, rates: ratelimit.NewBuckets[ratelimit.User]()}
+	s.fetches = deps.Limiter.NewPool(limiter.Config{
+		Name: "link_previews", Capacity: maxFetches, PerAccount: maxUserFetches, ErrFull: errTooManyLinkPreviews, ErrShare: errTooManyLinkPreviews,
+	})
 	s.ctx, s.stop = context.WithCancel(context.Background())
 	return s
 }
@@ -100,14 +101,14 @@ func (s *Service) Answer(from *httpapi.RequestInfo, req proto.Message) (proto.Me
 	if err := s.requireEnabled(who); err != nil {
 		return nil, err
 	}
-	release, err := s.acquire(ratelimit.UserOf(who), time.Now())
+	lease, err := s.acquire(who, time.Now())
 	if err != nil {
 		return nil, err
 	}
-	defer release()
+	defer lease.Release()
 
 	// The cause of a failure would reveal private host names to the caller, and the URL in a log.
-	p, _ := fetchPage(s.ctx, s.transport(who.Tenant), fetchTimeout, address)
+	p, _ := fetchPage(s.ctx, s.transport(limiter.PartyOf(who)), fetchTimeout, address)
 	link := &pb.Link{Url: address, Title: p.title, Description: p.description}
 	if p.image != nil {
 		if ref, file, err := s.Files.StoreReduced(who, "link-preview", p.image); err == nil {
@@ -131,21 +132,16 @@ func (s *Service) requireEnabled(who entity.Caller) error {
 	return err
 }
 
-// acquire applies the rate and concurrency limits, without waiting. Call release when the fetch has ended.
-func (s *Service) acquire(user ratelimit.User, now time.Time) (release func(), err error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.total == maxFetches || s.running[user] == maxUserFetches || s.rates.Take(user, ratelimit.Per(fetchesPerMinute, time.Minute), now) > 0 {
-		return nil, errTooManyLinkPreviews
+// acquire applies the rate and concurrency limits, without waiting. Release the lease when the fetch has ended.
+func (s *Service) acquire(who entity.Caller, now time.Time) (limiter.Lease, error) {
+	lease, err := s.fetches.Take(limiter.PartyOf(who), 1)
+	if err != nil {
+		return lease, err
 	}
-	s.total++
-	s.running[user]++
-	return func() {
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		s.total--
-		if s.running[user]--; s.running[user] == 0 {
-			delete(s.running, user)
-		}
-	}, nil
+	wait := s.rates.Take(ratelimit.UserOf(who), ratelimit.Per(fetchesPerMinute, time.Minute), now)
+	if wait > 0 {
+		lease.Release()
+		return lease, errTooManyLinkPreviews
+	}
+	return lease, nil
 }

@@ -30,7 +30,7 @@ func (s *Service) serveIncidents(x *httpapi.Exchange) *httpapi.Problem {
 		return pageNotFound(x)
 	}
 	args := x.Ctx.QueryArgs()
-	x.Caller = ratelimit.AnonymousCaller(tenant, ratelimit.SiteOf(x.ClientIP()).Addr())
+	x.Caller = ratelimit.AnonymousCaller(tenant, x.ClientIP())
 	reply, p := x.Call(&pb.ListIncidentsRequest{Cursor: string(args.Peek("after"))})
 	if p != nil {
 		return p

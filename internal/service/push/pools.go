@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"kith/actors/entity"
+	"kith/actors/limiter"
 	"kith/actors/pb"
 )
 
@@ -101,9 +102,14 @@ func (w *Worker) enter(s *sender, key poolKey) bool {
 		pool = &providerPool{key: key, slots: make(semaphore, maxPerPool), probes: make(semaphore, maxProbes)}
 	}
 	unproven := !pool.responsive && !key.isKnown()
-	if len(w.senders) >= maxSenders || pool.senders >= maxWaitingPerPool || unproven && s.tenant.unprovenSenders >= maxUnprovenSenders {
+	if pool.senders >= maxWaitingPerPool || unproven && s.tenant.unprovenSenders >= maxUnprovenSenders {
 		return false
 	}
+	slot, err := w.senderSlots.Take(limiter.Party{Tenant: key.tenant}, 1)
+	if err != nil {
+		return false
+	}
+	s.slot = slot
 	w.pools[key], s.pool, s.unproven = pool, pool, unproven
 	pool.senders++
 	if s.recipient = s.tenant.recipients[s.user]; s.recipient == nil {
@@ -119,6 +125,7 @@ func (w *Worker) enter(s *sender, key poolKey) bool {
 
 // leave undoes enter. w.mu must be held.
 func (w *Worker) leave(s *sender) {
+	s.slot.Release()
 	pool := s.pool
 	if s.unproven {
 		s.tenant.unprovenSenders--
@@ -174,11 +181,20 @@ func (w *Worker) acquireSlots(s *sender) (release func(), ok bool) {
 			shared = s.tenant.unproven
 		}
 	}
-	if (s.pool.key.isKnown() || take(shared)) && take(w.inFlight) {
-		return release, true
+	if !s.pool.key.isKnown() && !take(shared) {
+		release()
+		return nil, false
 	}
-	release()
-	return nil, false
+	finish, err := w.inFlight.Acquire(ctx, limiter.Party{Tenant: s.pool.key.tenant})
+	if err != nil {
+		release()
+		return nil, false
+	}
+	releaseOwn := release
+	return func() {
+		finish()
+		releaseOwn()
+	}, true
 }
 
 func (w *Worker) isResponsive(pool *providerPool) bool {

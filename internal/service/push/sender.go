@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"kith/actors/entity"
+	"kith/actors/limiter"
 	"kith/actors/pb"
 )
 
@@ -24,6 +25,7 @@ type deviceKey struct {
 // notification.
 type sender struct {
 	deviceKey
+	slot      limiter.Lease // in Worker.senderSlots
 	tenant    *tenant
 	pool      *providerPool
 	recipient *recipient

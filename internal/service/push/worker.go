@@ -14,6 +14,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/invoke"
+	"kith/actors/limiter"
 	"kith/actors/pb"
 	"kith/actors/tenancy"
 	"kith/internal/legal"
@@ -65,7 +66,8 @@ type Worker struct {
 	givenUpType    uint32                         // event type of PushGivenUp
 	badges         badgeCache
 	node           Node // set by Serve
-	inFlight       semaphore
+	inFlight       *limiter.Queue
+	senderSlots    *limiter.Pool
 	ready          chan *eventQueue // queues due for a round; sized so that sends never block
 	attemptTimeout time.Duration
 
@@ -100,9 +102,11 @@ func New(deps Deps) (*Worker, error) {
 		deps: deps, net: newHTTPClient(deps), attemptTimeout: attemptTimeout,
 		translators: map[string]func(string) string{"ru": legal.Translator("ru"), "zh": legal.Translator("zh")},
 		sentType:    numberOf(&pb.MessageSent{}), givenUpType: numberOf(&pb.PushGivenUp{}),
-		inFlight: make(semaphore, maxInFlight), ready: make(chan *eventQueue, entity.MaxConcurrentEvents),
+		ready:  make(chan *eventQueue, entity.MaxConcurrentEvents),
 		queues: map[entity.Ref]*eventQueue{}, senders: map[deviceKey]*sender{}, pools: map[poolKey]*providerPool{},
 	}
+	w.inFlight = deps.Tenants.Limiter().NewQueue(limiter.Config{Name: "push_attempts", Capacity: maxSenders}, maxInFlight)
+	w.senderSlots = deps.Tenants.Limiter().NewPool(limiter.Config{Name: "push_senders", Capacity: maxSenders})
 	w.tenants, w.group = tenancy.NewSlot(w.newTenant), workgroup.New(deps.Log)
 	var err error
 	w.metrics, err = newMetrics(deps.Metrics)

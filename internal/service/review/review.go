@@ -12,6 +12,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/invoke"
+	"kith/actors/limiter"
 	"kith/actors/pb"
 	"kith/actors/tenancy"
 	"kith/internal/llm/moderation"
@@ -52,7 +53,7 @@ type reviewer struct {
 // New returns a Service, which waits for Serve.
 func New(deps Deps) *Service {
 	return &Service{deps: deps, group: workgroup.New(deps.Log), reviewers: tenancy.NewSlot(func(t *tenancy.Tenant, _ *reviewer) *reviewer {
-		r, err := moderation.New(deps.Settings(t).Config(), deps.Pool, uint32(t.Number)) // The host retries.
+		r, err := moderation.New(deps.Settings(t).Config(), deps.Pool, limiter.Party{Tenant: t.Number}) // The host retries.
 		return &reviewer{r, err, semaphore.NewWeighted(maxParallelReviews)}
 	})}
 }

@@ -5,7 +5,6 @@ import (
 	"crypto/rand"
 	"net/netip"
 	"strings"
-	"time"
 	"unicode/utf8"
 
 	"github.com/alexedwards/argon2id"
@@ -18,8 +17,6 @@ import (
 const (
 	// backendPasswordPrefix starts the credential name of a password that Users.SetPassword has set.
 	backendPasswordPrefix = "backend "
-	// maxBackendWait limits how long Users.SetPassword waits for its turn to hash.
-	maxBackendWait = 30 * time.Second
 )
 
 // PasswordToken exchanges a password from Users.SetPassword for an access token. It never accepts a password
@@ -57,24 +54,19 @@ func (rq *request) setUserPassword(req *pb.SetUserPasswordRequest) (*pb.SetUserP
 	if n := utf8.RuneCountInString(req.Password); n == 0 || n > maxPasswordLength {
 		return nil, errInvalidPasswordLength.With(1, maxPasswordLength)
 	}
-	// Wait before creating the user, so that an overload leaves no user without a password. Each tenant has
-	// at most one request in the shared queue, so tenants take turns.
-	late := rq.after(maxBackendWait)
-	for _, turn := range []chan struct{}{rq.hashTurn, rq.hashPool.backends} {
-		select {
-		case turn <- struct{}{}:
-			defer func() { <-turn }()
-		case <-late:
-			return nil, errPasswordHashingOverloaded
-		}
-	}
-	var cancel context.CancelFunc
-	rq.ctx, cancel = context.WithTimeout(context.Background(), maxBackendWait)
-	defer cancel()
 	return &pb.SetUserPasswordResponse{}, rq.storeUserPassword(req)
 }
 
+// storeUserPassword hashes the password before it creates the user, so that an overload leaves no user without one.
 func (rq *request) storeUserPassword(req *pb.SetUserPasswordRequest) error {
+	c := &pb.Credential{Method: pb.Credential_PASSWORD, Name: backendPasswordPrefix + rand.Text()}
+	err := rq.hash("", func() (err error) {
+		c.Verifier, err = argon2id.CreateHash(rq.peppered(req.Password), hashParams)
+		return err
+	})
+	if err != nil {
+		return err
+	}
 	if req.Create {
 		created, err := call[*pb.CreateUserResponse](rq, rq.Caller, &pb.CreateUserRequest{UserId: req.UserId})
 		if err != nil {
@@ -88,13 +80,6 @@ func (rq *request) storeUserPassword(req *pb.SetUserPasswordRequest) error {
 	if _, err := call[*pb.ActAsUserResponse](rq, owner, &pb.ActAsUserRequest{Method: "Users.SetPassword"}); err != nil {
 		return err
 	}
-	c := &pb.Credential{Method: pb.Credential_PASSWORD, Name: backendPasswordPrefix + rand.Text()}
-	err := rq.hashPool.run(rq.ctx, func() (err error) {
-		c.Verifier, err = argon2id.CreateHash(rq.peppered(req.Password), hashParams)
-		return err
-	})
-	if err == nil {
-		_, err = call[*pb.StoreCredentialResponse](rq, owner, &pb.StoreCredentialRequest{Proved: challenge(c)})
-	}
+	_, err = call[*pb.StoreCredentialResponse](rq, owner, &pb.StoreCredentialRequest{Proved: challenge(c)})
 	return err
 }

@@ -74,7 +74,7 @@ func (b budget) reserve(r reserve) budget {
 }
 
 func (rq *request) requestBudget() budget {
-	return budget{rq.budgets.addresses, ratelimit.AddressOf(rq.From).String(), ratelimit.Per(requestsPerMinute.Of(rq.Policy), time.Minute),
+	return budget{rq.budgets.addresses, ratelimit.SiteOf(rq.From).String(), ratelimit.Per(requestsPerMinute.Of(rq.Policy), time.Minute),
 		entity.Label{Value: "network_requests", Text: "requests from your network"}}
 }
 
@@ -114,7 +114,7 @@ func (rq *request) unredeemedBudget(c *pb.Credential) budget {
 // refreshBudget limits token refreshes per device and IP address. If it were per device only, an attacker
 // with a stolen token could exhaust it and block the owner's refresh, which is what detects the theft.
 func (rq *request) refreshBudget(t *pb.Ticket) budget {
-	return budget{rq.budgets.devices, fmt.Sprint(t.Proves.Id, ratelimit.AddressOf(rq.From)), ratelimit.Per(refreshesPerMinute.Of(rq.Policy), time.Minute),
+	return budget{rq.budgets.devices, fmt.Sprint(t.Proves.Id, ratelimit.SiteOf(rq.From)), ratelimit.Per(refreshesPerMinute.Of(rq.Policy), time.Minute),
 		entity.Label{Value: "refreshes", Text: "token refreshes on this device"}}
 }
 

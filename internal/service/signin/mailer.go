@@ -12,6 +12,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/invoke"
+	"kith/actors/limiter"
 	"kith/actors/pb"
 	"kith/actors/tenancy"
 	"kith/internal/legal/processors"
@@ -133,7 +134,7 @@ func (s *Service) sendNotice(ctx context.Context, user entity.Ref, pending *pb.P
 	if err := processors.Mail.Admit(map[string]string{"to": to, "notice": notice.Text}); err != nil {
 		return false, err
 	}
-	release, err := s.Pool.Acquire(uint32(user.Tenant))
+	release, err := s.Pool.Acquire(limiter.Party{Tenant: user.Tenant})
 	if err != nil {
 		return false, err
 	}

@@ -22,6 +22,7 @@ import (
 	"golang.org/x/text/unicode/norm"
 
 	"kith/actors/entity"
+	"kith/actors/limiter"
 	"kith/actors/pb"
 	"kith/actors/policy"
 	"kith/actors/user"
@@ -35,8 +36,8 @@ var passwordSignUp = policy.NewBool("password_sign_up", false, policy.Setting[bo
 const (
 	// minPasswordLength and maxPasswordLength are in characters.
 	minPasswordLength, maxPasswordLength = 8, 256
-	// maxHashQueue limits the passwords waiting to be hashed. A full queue takes about 3 seconds to drain.
-	maxHashQueue = 32
+	// maxHashesPerCore limits the passwords waiting to be hashed. A full queue drains within requestTimeout.
+	maxHashesPerCore = 80
 	// maxRangeBytes limits a response from the breached password service. A typical response is 80 KB.
 	maxRangeBytes = 1 << 20
 )
@@ -45,59 +46,47 @@ const (
 // raised later.
 var hashParams = &argon2id.Params{Memory: 19 << 10, Iterations: 2, Parallelism: 1, SaltLength: 16, KeyLength: 32}
 
-// usualTries is the rate of password attempts above which an IP address moves to the throttled queue.
-// Filling the main queue therefore takes hundreds of addresses.
+// usualTries is the rate of password attempts above which a network loses its own place in the queue, and shares one
+// with all such networks. Filling the visitors' share of the queue therefore takes hundreds of networks.
 var usualTries = ratelimit.Per(10, 5*time.Minute)
 
 // hashPool limits the CPU time of password hashing. It uses a quarter of the cores, at least one,
 // at a duty cycle of 50%.
 type hashPool struct {
-	queue, cores chan struct{}
-	reserve      chan struct{} // the queue of devices that are known or signed in
-	throttled    chan struct{} // the queue of addresses that have exceeded usualTries
-	backends     chan struct{} // the Users.SetPassword calls that compete with sign-ins for cores
-	tries        ratelimit.Buckets[netip.Prefix]
-	addresses    *ratelimit.Addresses // limits each address to an eighth of the queue
+	queue *limiter.Queue
+	tries ratelimit.Buckets[netip.Prefix]
 }
 
-func newHashPool() *hashPool {
+func newHashPool(limits *limiter.Limiter) *hashPool {
 	cores := max(1, runtime.GOMAXPROCS(0)/4)
-	return &hashPool{
-		queue: make(chan struct{}, maxHashQueue), reserve: make(chan struct{}, maxHashQueue),
-		throttled: make(chan struct{}, maxHashQueue/2), tries: ratelimit.NewBuckets[netip.Prefix](),
-		cores: make(chan struct{}, cores), backends: make(chan struct{}, cores), addresses: ratelimit.NewAddresses(maxHashQueue / 8),
-	}
+	config := limiter.Config{Name: "password_hashing", Capacity: int64(cores * maxHashesPerCore), ErrFull: errPasswordHashingOverloaded}
+	return &hashPool{queue: limits.NewQueue(config, cores), tries: ratelimit.NewBuckets[netip.Prefix]()}
 }
 
-func (h *hashPool) do(ctx context.Context, from netip.Addr, known bool, hash func() error) error {
-	queue := h.queue
-	if known {
-		queue = h.reserve
-	} else if h.tries.Take(ratelimit.SiteOf(from), usualTries, time.Now()) > 0 {
-		queue = h.throttled
+// hash waits for a core, and calls compute. The request is charged to its caller if it has one, or else to userID if that
+// is not empty, or else to its network.
+func (rq *request) hash(userID string, compute func() error) error {
+	release, err := rq.hashPool.queue.Acquire(rq.ctx, rq.hashingParty(userID))
+	if err != nil {
+		return err
 	}
-	if !h.addresses.Take(ratelimit.SiteOf(from)) {
-		return errPasswordHashingOverloaded
-	}
-	defer h.addresses.Release(ratelimit.SiteOf(from))
-	select {
-	case queue <- struct{}{}:
-		defer func() { <-queue }()
-	default:
-		return errPasswordHashingOverloaded
-	}
-	return h.run(ctx, hash)
+	began := time.Now()
+	defer func() { time.AfterFunc(time.Since(began), release) }()
+	return compute()
 }
 
-// run waits for a core, and calls hash.
-func (h *hashPool) run(ctx context.Context, hash func() error) error {
-	select {
-	case h.cores <- struct{}{}:
-	case <-ctx.Done():
-		return errPasswordHashingOverloaded
+func (rq *request) hashingParty(userID string) limiter.Party {
+	switch {
+	case rq.Caller.Number != 0:
+		return limiter.PartyOf(rq.Caller)
+	case userID != "":
+		return limiter.PartyOf(rq.as(userID))
 	}
-	defer func(began time.Time) { time.AfterFunc(time.Since(began), func() { <-h.cores }) }(time.Now())
-	return hash()
+	wait := rq.hashPool.tries.Take(ratelimit.SiteOf(rq.From), usualTries, time.Now())
+	if wait > 0 {
+		return ratelimit.VisitorOf(rq.Number, netip.Addr{})
+	}
+	return ratelimit.VisitorOf(rq.Number, rq.From)
 }
 
 // peppered returns the Argon2id input for a password. The keyed hash prevents offline guessing from leaked
@@ -122,7 +111,7 @@ func (rq *request) newPassword(way pb.Credential_Method, password, username stri
 		c.Verifier = password
 		return challenge(c), nil
 	}
-	return challenge(c), rq.hashPool.do(rq.ctx, rq.From, rq.Caller.User != "", func() (err error) {
+	return challenge(c), rq.hash("", func() (err error) {
 		c.Verifier, err = argon2id.CreateHash(rq.peppered(password), hashParams)
 		return err
 	})
@@ -186,8 +175,12 @@ func (rq *request) checkPassword(name string, at account, way pb.Credential_Meth
 	if _, err := rq.beginAttempt(guesses, p, rq.device, at.GetKnown()); err != nil {
 		return nil, err
 	}
+	payer := ""
+	if at.GetKnown() { // A device that has signed in before does not compete with strangers.
+		payer = at.user
+	}
 	right := false
-	err := rq.hashPool.do(rq.ctx, rq.From, at.GetKnown(), func() (err error) {
+	err := rq.hash(payer, func() (err error) {
 		if stored == nil {
 			_, err = argon2id.CreateHash(rq.peppered(password), hashParams)
 		} else {

@@ -13,7 +13,9 @@ import (
 	"github.com/alexedwards/argon2id"
 
 	"kith/actors/entity"
+	"kith/actors/limiter"
 	"kith/actors/pb"
+	"kith/gateway/httpapi"
 )
 
 func TestPassword_CreatesAccount(t *testing.T) {
@@ -153,28 +155,22 @@ func TestPassword_FreeUsernameIsNotANumber(t *testing.T) {
 	laptop.inside(ann, true)
 }
 
-func TestPassword_FloodBlocksNoOthers(t *testing.T) {
+func TestPassword_FloodingNetworksShareOnePlace(t *testing.T) {
 	t.Parallel()
-	h := newHashPool()
-	from := func(n int) netip.Addr { return netip.AddrFrom4([4]byte{198, byte(n), 0, 1}) }
-	h.cores = make(chan struct{}, 1000) // So that all who get a place show it at once.
-	settled, end := make(chan bool), make(chan struct{})
-	defer close(end)
-	for n := range 9 {
-		for range usualTries.Burst {
-			_ = h.do(t.Context(), from(n), false, func() error { return nil })
-		}
-		for range 4 {
-			go func() {
-				if h.do(t.Context(), from(n), false, func() error { settled <- true; <-end; return nil }) != nil {
-					settled <- false
-				}
-			}()
-			<-settled
+	pool := newHashPool(nil)
+	partyOf := func(network byte) limiter.Party {
+		from := &httpapi.RequestInfo{From: netip.AddrFrom4([4]byte{198, network, 0, 1})}
+		rq := &request{Service: &Service{hashPool: pool}, tenant: &tenant{Tenant: &Tenant{Number: 1}}, RequestInfo: from}
+		return rq.hashingParty("")
+	}
+	for range usualTries.Burst {
+		if partyOf(1) == partyOf(2) {
+			t.Fatal("two networks share a place before they have used up their tries")
 		}
 	}
-	if err := h.do(t.Context(), from(99), false, func() error { return nil }); err != nil {
-		t.Error(err)
+	first, second, innocent := partyOf(1), partyOf(2), partyOf(3)
+	if first != second || first == innocent {
+		t.Errorf("the flooding networks are %v and %v, and another is %v; want only the first two to be equal", first, second, innocent)
 	}
 }
 

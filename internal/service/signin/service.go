@@ -28,6 +28,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/invoke"
+	"kith/actors/limiter"
 	"kith/actors/mutant"
 	"kith/actors/pb"
 	"kith/actors/policy"
@@ -35,6 +36,7 @@ import (
 	"kith/actors/user"
 	"kith/gateway/auth"
 	"kith/gateway/httpapi"
+	"kith/gateway/ratelimit"
 	"kith/internal/outbound"
 )
 
@@ -109,13 +111,12 @@ type tenant struct {
 	emails                                      ticketCodec // encrypts stored email addresses
 	providers                                   map[string]*provider
 	mailUpstream, phoneUpstream, breachUpstream upstream
-	hashTurn                                    chan struct{} // held during Users.SetPassword
 }
 
 // New returns a Service.
 func New(deps Deps) *Service {
 	s := &Service{
-		Deps: deps, hashPool: newHashPool(), budgets: newBudgets(), timeout: requestTimeout, after: time.After,
+		Deps: deps, hashPool: newHashPool(deps.Tenants.Limiter()), budgets: newBudgets(), timeout: requestTimeout, after: time.After,
 		twilio: outbound.NewTransport(true), codes: newCodeCounter(deps.Metrics),
 	}
 	s.tenants = tenancy.NewSlot(s.newTenant)
@@ -128,7 +129,7 @@ func New(deps Deps) *Service {
 }
 
 // newTenant returns nil if the tenant does not use the built-in sign-in.
-func (s *Service) newTenant(of *tenancy.Tenant, old *tenant) *tenant {
+func (s *Service) newTenant(of *tenancy.Tenant, _ *tenant) *tenant {
 	t := s.Settings(of)
 	if t == nil {
 		return nil
@@ -138,9 +139,6 @@ func (s *Service) newTenant(of *tenancy.Tenant, old *tenant) *tenant {
 		mailUpstream:   newUpstream("mail", "the email server"),
 		phoneUpstream:  newUpstream("phone", "the SMS and call service"),
 		breachUpstream: newUpstream("breached_passwords", "the breached password service"),
-	}
-	if ready.hashTurn = make(chan struct{}, 1); old != nil {
-		ready.hashTurn = old.hashTurn
 	}
 	ready.emails = newTicketCodec(ready.tickets.mac("email addresses", nil))
 	for name, p := range t.Providers {
@@ -356,12 +354,12 @@ func call[Resp proto.Message](rq *request, as entity.Caller, req proto.Message) 
 type upstream struct {
 	id       string // the name in the configuration
 	name     string
-	waiting  chan struct{}
+	requests *limiter.Pool
 	failures *atomic.Int64
 }
 
 func newUpstream(id, name string) upstream {
-	return upstream{id, name, make(chan struct{}, maxUpstreamRequests), new(atomic.Int64)}
+	return upstream{id, name, limiter.NewTenantPool(limiter.Config{Capacity: maxUpstreamRequests}), new(atomic.Int64)}
 }
 
 // manyFailures is the number of consecutive failures that suggests an outage rather than one bad address.
@@ -395,13 +393,17 @@ func (s *Service) upstreamTimeout() time.Duration { return s.timeout * 3 / 4 }
 // so they must not contain personal data.
 func (rq *request) callUpstream(u upstream, do func(ctx context.Context) error) error {
 	silent := errSignInServiceUnavailable.With(entity.Label{Value: u.id, Text: u.name})
-	select {
-	case u.waiting <- struct{}{}:
-		defer func() { <-u.waiting }()
-	default:
+	party := ratelimit.VisitorOf(rq.Number, rq.From)
+	party.Anonymous = false // Nearly all callers are visitors, so each network counts as an account.
+	if rq.Caller.Number != 0 {
+		party = limiter.PartyOf(rq.Caller)
+	}
+	slot, err := u.requests.Take(party, 1)
+	if err != nil {
 		return notSentError{silent}
 	}
-	release, err := rq.Pool.Acquire(uint32(rq.Number))
+	defer slot.Release()
+	release, err := rq.Pool.Acquire(party)
 	if err != nil {
 		return notSentError{silent}
 	}

@@ -2,6 +2,7 @@ package signin
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -9,6 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"kith/actors/entity"
+	"kith/actors/limiter"
 	"kith/actors/pb"
 	"kith/gateway/httpapi"
 )
@@ -194,10 +196,12 @@ func TestPassword_ReservesCapacityForKnownDevices(t *testing.T) {
 	fx := newFixture(t, "password_sign_up", true)
 	ann := fx.app()
 	ann.finish(signUp(gardener))
-	for range maxHashQueue {
-		fx.hashPool.queue <- struct{}{}
+	pools := fx.Tenants.Limiter().Pools()
+	hashing := pools[slices.IndexFunc(pools, func(p *limiter.Pool) bool { return p.Stats().Name == "password_hashing" })]
+	for i := range uint64(hashing.Stats().Capacity) {
+		_, _ = hashing.Take(limiter.Party{Tenant: 1, Account: 1 + i, Anonymous: true}, 1) // Most of the networks get nothing.
 	}
-	fx.stranger(1).refused(with(gardener), entity.Overloaded)
+	fx.stranger(1).refused(with(gardener), entity.Exhausted)
 	ann.finish(with(gardener))
 	ann.do(&pb.SetPasswordRequest{Password: "a better one"})
 }

@@ -29,6 +29,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/invoke"
+	"kith/actors/limiter"
 	"kith/actors/mutant"
 	"kith/actors/pb"
 	"kith/actors/tenancy"
@@ -85,10 +86,7 @@ type tenant struct {
 	transcriber               *llm.Client // nil if not configured
 	translating, transcribing provider
 	languages                 languageCache
-
-	mu       sync.Mutex // guards the fields below
-	requests map[uint64]int
-	all      int
+	requests                  *limiter.Pool // running and queued
 }
 
 // provider is an external translation or transcription server.
@@ -117,10 +115,10 @@ func (s *Service) newTenant(t *tenancy.Tenant, old *tenant) *tenant {
 		return &tenant{Tenant: settings, err: err}
 	}
 	if opened.translator != nil {
-		opened.translator.UsePool(s.Pool, uint32(t.Number))
+		opened.translator.UsePool(s.Pool, limiter.Party{Tenant: t.Number})
 	}
 	if opened.transcriber != nil {
-		opened.transcriber.UsePool(s.Pool, uint32(t.Number))
+		opened.transcriber.UsePool(s.Pool, limiter.Party{Tenant: t.Number})
 	}
 	return opened
 }
@@ -135,7 +133,7 @@ func (s *Service) LoadKeys(t *tenancy.Tenant) error {
 
 func (t Tenant) open() (_ *tenant, err error) {
 	opened := &tenant{
-		Tenant: t, requests: map[uint64]int{},
+		Tenant: t, requests: limiter.NewTenantPool(limiter.Config{Capacity: maxTenantRequests, PerAccount: maxOwn}),
 		translating:  provider{name: "translation", timeout: t.Translator.timeout(), slots: make(chan struct{}, maxTranslating)},
 		transcribing: provider{name: "transcription", timeout: cmp.Or(t.Transcriber.Timeout, modelTimeout), slots: make(chan struct{}, maxTranscribing)},
 	}
@@ -185,10 +183,11 @@ func (s *Service) Answer(from *httpapi.RequestInfo, req proto.Message) (proto.Me
 	if !from.MayRead {
 		return nil, errTranslationReadScopeRequired
 	}
-	if !v.count(1) {
+	lease, err := v.requests.Take(limiter.PartyOf(from.Caller), 1)
+	if err != nil {
 		return nil, errTooManyConcurrentTranslations
 	}
-	defer v.count(-1)
+	defer lease.Release()
 	switch req := req.(type) {
 	case *pb.TranslateRequest:
 		v.place = &pb.OriginalRequest{ConversationId: req.ConversationId, Seq: req.Seq}
@@ -214,21 +213,6 @@ func (v *request) offer(req *pb.TranslationCapabilitiesRequest) *pb.TranslationC
 		}
 	}
 	return resp
-}
-
-// count adds change to the user's and the tenant's active requests. It returns false, and changes nothing,
-// if that would exceed a limit.
-func (v *request) count(change int) bool {
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	own := v.requests[v.caller.Number] + change
-	if own > maxOwn || v.all+change > maxTenantRequests {
-		return false
-	}
-	if v.requests[v.caller.Number], v.all = own, v.all+change; own == 0 {
-		delete(v.requests, v.caller.Number)
-	}
-	return true
 }
 
 // read returns the original message, or an error if the caller may not send it to a provider.

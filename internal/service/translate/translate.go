@@ -11,6 +11,7 @@ import (
 	"unicode/utf8"
 
 	"kith/actors/entity"
+	"kith/actors/limiter"
 	"kith/actors/pb"
 	"kith/internal/legal/processors"
 	"kith/internal/llm"
@@ -45,7 +46,7 @@ func (i translationInput) maxResultBytes() int { return growth*len(i.Text) + spa
 type translator interface {
 	targets(ctx context.Context) ([]string, error)
 	translate(ctx context.Context, q translationInput) (result, error)
-	UsePool(pool *outbound.Pool, tenant uint32)
+	UsePool(pool *outbound.Pool, party limiter.Party)
 }
 
 func (t Translator) open() (translator, error) {

@@ -14,6 +14,7 @@ import (
 	"unicode/utf8"
 
 	"kith/actors/entity"
+	"kith/actors/limiter"
 	"kith/actors/pb"
 	"kith/gateway/wire"
 	"kith/internal/legal/processors"
@@ -25,16 +26,11 @@ const (
 	// respond.
 	checkTimeout = time.Second
 	// maxChecks limits concurrent checks, each of which uses a goroutine and a connection. At 50 ms per
-	// check, it allows 5,000 messages per second.
-	maxChecks = 256
-	// reservedChecks more are available to tenants with fewer than maxReservedPerTenant checks in progress,
-	// so that one tenant's slow endpoint does not block the messages of others.
-	reservedChecks, maxReservedPerTenant = 64, 4
+	// check, it allows 6,400 messages per second.
+	maxChecks = 320
 	// A sender's checks run one at a time, so that one user cannot overload the endpoint. Queued checks
-	// wait up to checkQueueTimeout. When half of maxChecks is in use, each sender is limited to
-	// maxSenderChecksBusy checks.
-	maxSenderChecksBusy = 4
-	checkQueueTimeout   = 500 * time.Millisecond
+	// wait up to checkQueueTimeout.
+	checkQueueTimeout = 500 * time.Millisecond
 	// maxReasonLength limits the rejection reason shown to the sender, in characters.
 	maxReasonLength = 200
 )
@@ -63,8 +59,9 @@ func (w *Worker) Answer(q *entity.PendingAsk, done func()) {
 	}
 	tq := w.queue(q.To.Tenant)
 	preSend, isCallback := q.Req.(*pb.PreSendRequest)
-	full := w.checks >= maxChecks+reservedChecks || w.checks >= maxChecks && tq.checking >= maxReservedPerTenant
-	if w.stopped || isCallback && w.node == nil || full || w.checks >= maxChecks/2 && theirs.checks >= maxSenderChecksBusy {
+	slot, err := w.checks.Take(limiter.Party{Tenant: q.To.Tenant, Account: q.Caller.Account()}, 1)
+	if err != nil || w.stopped || isCallback && w.node == nil {
+		slot.Release()
 		if isCallback {
 			q.Answer(&pb.PreSendResponse{Busy: true}, nil)
 		} else {
@@ -73,10 +70,8 @@ func (w *Worker) Answer(q *entity.PendingAsk, done func()) {
 		go done() // The goroutine exits when done returns.
 		return
 	}
-	w.checks++
 	theirs.checks++
 	w.senders[from] = theirs
-	tq.checking++
 	w.group.Go(func() { // Exits within checkQueueTimeout plus checkTimeout, or within preSendTimeout.
 		var resp entity.Message
 		err := w.group.Try(func() (err error) {
@@ -87,9 +82,8 @@ func (w *Worker) Answer(q *entity.PendingAsk, done func()) {
 			resp, err = w.checkInTurn(tq, q, theirs)
 			return err
 		})
+		slot.Release()
 		w.mu.Lock()
-		w.checks--
-		tq.checking--
 		if theirs.checks--; theirs.checks == 0 {
 			delete(w.senders, from)
 		}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"kith/actors/entity"
+	"kith/actors/limiter"
 	"kith/actors/pb"
 	"kith/internal/outbound"
 )
@@ -107,7 +108,9 @@ func TestCheck_RefusalsDoNotOpenBreaker(t *testing.T) {
 func TestCheck_BurstLeavesCapacity(t *testing.T) {
 	t.Parallel()
 	fx := serving(t, map[string]outbound.Webhook{"acme": local("http://127.0.0.1:1")})
-	fx.checks, fx.senders[sender{1, "ann"}] = maxChecks/2, &senderChecks{checks: maxChecks / 2}
+	for range maxChecks {
+		_, _ = fx.checks.Take(limiter.PartyOf(entity.UserCaller(1, "ann", "")), 1) // The last ones fail.
+	}
 	for user, want := range map[string]bool{"ann": true, "bob": false} {
 		if resp, _ := wait(t, fx.beginCheck(user, "hello")).Reply.(*pb.CheckMessageResponse); resp.GetBusy() != want {
 			t.Errorf("for %s the server is busy: %t, want %t", user, !want, want)
@@ -165,18 +168,6 @@ func TestCheck_OneAtATimePerSender(t *testing.T) {
 	for range 2 { // Also after quick answers: the next texts may be longer.
 		for _, over := range []<-chan entity.Outcome{fx.beginCheck("ann", "one"), fx.beginCheck("ann", "two")} {
 			wait(t, over)
-		}
-	}
-}
-
-func TestCheck_BusyTenantLeavesRoomForOthers(t *testing.T) {
-	t.Parallel()
-	server, _ := endpointOf(t, status(204))
-	fx := serving(t, map[string]outbound.Webhook{"acme": local(server.URL)})
-	for _, busy := range []entity.Tenant{2, 1} {
-		fx.checks, fx.queue(busy).checking = maxChecks, maxChecks
-		if got := fx.checked("hello").Reply.(*pb.CheckMessageResponse).Busy; got != (busy == 1) {
-			t.Errorf("tenant %d uses all checks, and tenant 1 is rejected: %t", busy, got)
 		}
 	}
 }

@@ -14,6 +14,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/invoke"
+	"kith/actors/limiter"
 	"kith/actors/pb"
 	"kith/actors/tenancy"
 	"kith/internal/outbound"
@@ -21,9 +22,7 @@ import (
 )
 
 const (
-	// maxInFlight limits concurrent attempts across all tenants. Each uses a goroutine and a connection. A
-	// failing endpoint is soon limited to one attempt, so it takes 256 failing tenants to delay healthy
-	// ones.
+	// maxInFlight limits concurrent attempts across all tenants. Each uses a goroutine and a connection.
 	maxInFlight = 256
 	// maxInFlightPerTenant limits one tenant's concurrent attempts. At 100 ms per response, it allows 160
 	// events per second.
@@ -46,7 +45,7 @@ const (
 
 	// MaxConnections is the maximum number of open connections of a Worker, including the idle connections
 	// of both transports.
-	MaxConnections = maxInFlight + maxChecks + reservedChecks + 2*outbound.MaxIdleConnections
+	MaxConnections = maxInFlight + maxChecks + 2*outbound.MaxIdleConnections
 )
 
 // ConsumerName is the Worker's name as a journal consumer.
@@ -71,18 +70,19 @@ type Config struct {
 // A Worker makes one delivery attempt for each event passed to Handle. It queues events until Serve is
 // called, and then serves tenants round robin.
 type Worker struct {
-	config       Config
-	show         *entity.Method // reads a conversation event
-	showAccount  *entity.Method // reads an account event
-	showReport   *entity.Method // reads a tenant event
-	publicOnly   *http.Transport
-	unrestricted *http.Transport // may also connect to addresses that are not public
-	metrics      *metrics
+	config           Config
+	show             *entity.Method // reads a conversation event
+	showAccount      *entity.Method // reads an account event
+	showReport       *entity.Method // reads a tenant event
+	publicOnly       *http.Transport
+	unrestricted     *http.Transport // may also connect to addresses that are not public
+	metrics          *metrics
+	attempts, checks *limiter.Pool // in progress
 
 	// Tests override these fields. They default to the corresponding constants and time.Now.
-	attemptTimeout, checkTimeout       time.Duration
-	now                                func() time.Time
-	maxInFlight, perTenant, maxWaiting int
+	attemptTimeout, checkTimeout time.Duration
+	now                          func() time.Time
+	perTenant, maxWaiting        int
 
 	group *workgroup.Group // attempts and checks
 
@@ -94,8 +94,6 @@ type Worker struct {
 	removed   tenantQueue           // for the events of removed tenants
 	backlog   map[*tenantQueue]bool // queues with waiting tasks
 	runnable  []*tenantQueue        // queues that may start an attempt, in round-robin order
-	inFlight  int
-	checks    int // the number of checks in progress
 	senders   map[sender]*senderChecks
 }
 
@@ -107,7 +105,6 @@ type tenantQueue struct {
 	endpoint       *endpoint // nil if the tenant has no webhook
 	waiting        []task
 	inFlight       int
-	checking       int       // the number of checks in progress
 	listed         bool      // set while the queue is in Worker.runnable
 	dropping       bool      // whether the warning about dropped events was logged
 	events, checks health    // separate, because an endpoint may reject events but still check messages
@@ -147,10 +144,12 @@ func New(cfg Config) (*Worker, error) {
 	}
 	w := &Worker{
 		config: cfg, attemptTimeout: attemptTimeout, checkTimeout: checkTimeout, now: time.Now,
-		maxInFlight: maxInFlight, perTenant: maxInFlightPerTenant, maxWaiting: maxWaiting,
+		perTenant: maxInFlightPerTenant, maxWaiting: maxWaiting,
 		publicOnly: outbound.NewTransport(false), unrestricted: outbound.NewTransport(true),
 		backlog: map[*tenantQueue]bool{}, senders: map[sender]*senderChecks{},
 	}
+	w.attempts = cfg.Tenants.Limiter().NewPool(limiter.Config{Name: "webhooks", Capacity: maxInFlight})
+	w.checks = cfg.Tenants.Limiter().NewPool(limiter.Config{Name: "message_checks", Capacity: maxChecks})
 	if w.show = cfg.Registry.ByName(showMethod); w.show == nil {
 		return nil, fmt.Errorf("method %s is not registered", showMethod)
 	}
@@ -268,24 +267,26 @@ func (w *Worker) markRunnable(tq *tenantQueue) {
 }
 
 // ready reports whether a queue may start an attempt. Each consecutive failure lowers
-// the number of concurrent attempts by one, down to one. Anyone who signs up as a developer can add slow
-// callbacks, so their share also shrinks to one as the first half of the Worker fills.
+// the number of concurrent attempts by one, down to one.
 func (w *Worker) ready(tq *tenantQueue) bool {
-	limit := w.perTenant
-	if tq.callback != "" {
-		limit = min(limit, w.maxInFlight/2-w.inFlight)
-	}
-	return len(tq.waiting) > 0 && tq.inFlight < max(1, limit-tq.events.failures)
+	return len(tq.waiting) > 0 && tq.inFlight < max(1, w.perTenant-tq.events.failures)
 }
 
-// dispatch starts attempts round robin across tenants, up to the concurrency limit. The caller must hold
-// w.mu.
+// dispatch starts attempts round robin across tenants, each within its share of w.attempts. The caller
+// must hold w.mu.
 func (w *Worker) dispatch() {
-	for w.node != nil && !w.stopped && w.inFlight < w.maxInFlight && len(w.runnable) > 0 {
+	var overShare []*tenantQueue
+	for w.node != nil && !w.stopped && len(w.runnable) > 0 {
 		tq := w.runnable[0]
 		w.runnable = w.runnable[1:]
 		if tq.listed = false; !w.ready(tq) {
 			continue // Since it was listed, the endpoint has failed or another attempt has started.
+		}
+		slot, err := w.attempts.Take(limiter.Party{Tenant: tq.number}, 1)
+		if err != nil {
+			tq.listed = true
+			overShare = append(overShare, tq)
+			continue
 		}
 		t := tq.waiting[0]
 		tq.waiting[0] = task{} // Let the task be garbage collected.
@@ -293,16 +294,16 @@ func (w *Worker) dispatch() {
 			delete(w.backlog, tq)
 		}
 		tq.inFlight++
-		w.inFlight++
 		w.metrics.waiting.Dec()
 		w.metrics.inFlight.Inc()
 		w.markRunnable(tq)
-		w.group.Go(func() { w.perform(tq, t) }) // Exits within attemptTimeout or callbackAttemptTimeout.
+		w.group.Go(func() { w.perform(tq, t, slot) }) // Exits within attemptTimeout or callbackAttemptTimeout.
 	}
+	w.runnable = append(overShare, w.runnable...)
 }
 
 // perform makes an attempt and reports the outcome.
-func (w *Worker) perform(tq *tenantQueue, t task) {
+func (w *Worker) perform(tq *tenantQueue, t task, slot limiter.Lease) {
 	endpoint, err := w.availableEndpoint(tq, &tq.events, t.event.Ref)
 	how := circuitOpen
 	if err == nil {
@@ -318,6 +319,7 @@ func (w *Worker) perform(tq *tenantQueue, t task) {
 		})
 		w.metrics.took.Observe(time.Since(begun).Seconds())
 	}
+	slot.Release()
 	w.finishAttempt(tq, t.event.Ref, how, err)
 	t.done(err)
 }
@@ -348,7 +350,6 @@ func (w *Worker) finishAttempt(tq *tenantQueue, of entity.Ref, how outcome, err 
 	tq.events.note(of, err != nil && (how != circuitOpen || tq.events.failed[of]), w.maxWaiting)
 	w.metrics.inFlight.Dec()
 	tq.inFlight--
-	w.inFlight--
 	w.markRunnable(tq)
 	w.dispatch()
 	w.mu.Unlock()

@@ -90,7 +90,7 @@ func TestWorker_TenantsTakeTurns(t *testing.T) {
 	t.Parallel()
 	good, got := endpointOf(t, status(200))
 	fx := newFixture(t, map[string]outbound.Webhook{"acme": local(good.URL), "bolt": local(good.URL)})
-	fx.maxInFlight = 1
+	fx.attempts.SetCapacity(1)
 	var hows []<-chan error
 	for _, tenant := range []entity.Tenant{1, 1, 1, 1, 1, 1, 2, 2} {
 		fx.says(1, "hello")

@@ -9,6 +9,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"net/netip"
 	"strings"
 	"sync"
 	"time"
@@ -73,7 +74,7 @@ func (pop *Population) Serve(backend session.Backend) {
 }
 
 // Verify implements session.Verifier. It accepts a user's id as their token.
-func (pop *Population) Verify(user string) (entity.Caller, auth.Lease, *entity.Error) {
+func (pop *Population) Verify(user string, _ netip.Addr) (entity.Caller, auth.Lease, *entity.Error) {
 	return entity.UserCaller(pop.Tenant, user, "load"), auth.Lease{Expires: time.Now().Add(leaseTTL)}, nil
 }
 

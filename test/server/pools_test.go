@@ -1,0 +1,287 @@
+package server_test
+
+import (
+	"crypto/ed25519"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+
+	"kith/actors/entity"
+	"kith/actors/limiter"
+	"kith/internal/cli"
+	"kith/internal/config"
+	"kith/internal/llm/fake"
+	"kith/internal/server"
+	"kith/internal/server/servertest"
+)
+
+// A poolUse is a real request of ann, her bot or her tenant that needs a pool.
+type poolUse struct {
+	request func() error
+	// await waits for the work that follows the request. If it is nil, the request itself needs the pool.
+	await func()
+	// perTenant means that the pool does not tell a tenant's accounts apart.
+	perTenant bool
+}
+
+// poolsTestedElsewhere names the test of each pool that no simple request reaches.
+var poolsTestedElsewhere = map[string]string{
+	"commands":          "TestAdmission_FloodLeavesRoomForOthers",
+	"easemob_transfers": "TestPool_LeavesRoomForOthers",
+	"relay_bandwidth":   "TestRelay_FloodLeavesRoomForOthers",
+	"relay_connections": "TestRelay_FloodLeavesRoomForOthers",
+}
+
+// The test fails for a new pool until it is listed in poolFixture.uses.
+func TestPools_OnePartyCannotStarveAnother(t *testing.T) {
+	t.Parallel()
+	fx := newPoolFixture(t)
+	uses, demo := fx.uses(), fx.Tenants.Named("demo").Number
+	apps := fx.createApps("mallory", 5)
+	for _, pool := range fx.Tenants.Limiter().Pools() {
+		name := pool.Stats().Name
+		use, ok := uses[name]
+		delete(uses, name)
+		if !ok {
+			if poolsTestedElsewhere[name] == "" {
+				t.Errorf("no request uses the pool %s", name)
+			}
+			continue
+		}
+		attackers := map[string][]limiter.Party{"a developer with five apps": accountsOf(200, apps...)}
+		if !use.perTenant {
+			attackers["another account"] = accountsOf(1, demo)
+		}
+		for attacker, parties := range attackers {
+			release := saturate(pool, parties)
+			if err := use.request(); err != nil {
+				t.Errorf("%s, saturated by %s: %v", name, attacker, err)
+			} else if use.await != nil {
+				use.await()
+			}
+			release()
+		}
+
+		// The request must really depend on the pool.
+		release := saturate(pool, append(accountsOf(1000, demo), limiter.Party{Tenant: demo}))
+		rejected := pool.Stats().Rejected
+		err := use.request()
+		servertest.Eventually(t, name+" rejects the request", func() bool { return pool.Stats().Rejected > rejected })
+		if err == nil && use.await == nil {
+			t.Errorf("%s, saturated by the caller's tenant: the request succeeded", name)
+		}
+		release()
+	}
+	for name := range uses {
+		t.Errorf("the server has no pool %s", name)
+	}
+}
+
+func accountsOf(n uint64, tenants ...entity.Tenant) (all []limiter.Party) {
+	for _, tenant := range tenants {
+		for i := range n {
+			all = append(all, limiter.Party{Tenant: tenant, Account: 1 + i})
+		}
+	}
+	return all
+}
+
+// saturate lets each party in turn take all that it can, as requests that never end would.
+func saturate(pool *limiter.Pool, parties []limiter.Party) (release func()) {
+	var leases []limiter.Lease
+	for _, party := range parties {
+		lease, err := pool.Take(party, 1)
+		if err != nil {
+			continue
+		}
+		for step := pool.Stats().Capacity; step > 0; {
+			if err := lease.Resize(lease.Units() + step); err != nil {
+				step /= 2
+			}
+		}
+		leases = append(leases, lease)
+	}
+	return func() {
+		for i := range leases {
+			leases[i].Release()
+		}
+	}
+}
+
+// A poolFixture is a server on which ann has an assistant, a bot and a chat with bob, who has a push subscription.
+type poolFixture struct {
+	*assistantFixture
+	t       *testing.T
+	ann     httpClient
+	direct  json.Number
+	bot     mediaChat
+	webhook *webhookEndpoint
+	site    *httptest.Server // a web page, a push service and a bot's webhook
+	visits  chan string      // the paths that site has served
+	texts   int
+}
+
+func newPoolFixture(t *testing.T) *poolFixture {
+	fx := &poolFixture{t: t, webhook: newWebhookEndpoint(t), visits: make(chan string, 1000)}
+	fx.site = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		fx.visits <- r.URL.Path
+		fmt.Fprint(w, "<title>Tides</title>")
+	}))
+	t.Cleanup(fx.site.Close)
+	fx.assistantFixture = newAssistantFixture(t, fake.New(), append(fx.webhook.settings,
+		"tenants.demo.webhook.check=refuse", "tenants.demo.push.insecure_endpoints=true", "tenants.demo.push.wait=1ms",
+		"link_previews.private_hosts="+fx.site.Listener.Addr().String())...)
+	fx.ann, fx.direct = fx.clientFor(t, "ann"), fx.OpenDirect(t)
+	fx.bot.testBot = fx.createBot(t, cli.BotCreateCmd{Username: "media_bot", Owner: "ann", Inline: true, InsecureURLs: true})
+	fx.bot.conversation, fx.bot.id = fx.bot.startChat("ann")
+	fx.ann.call("Inline.Allow", `{"bot_id":%q}`, fx.bot.UserID)
+	return fx
+}
+
+// createApps makes the server serve a developer's apps.
+func (fx *poolFixture) createApps(developer string, n int) (numbers []entity.Tenant) {
+	var apps []server.StoredTenant
+	for i := range n {
+		name, number := fmt.Sprint(developer, i), entity.Tenant(1000+i)
+		settings, _, err := config.StoredTenant(name, map[string]string{"profile": "standard"}, nil)
+		must(fx.t, err)
+		key := ed25519.NewKeyFromSeed(randomBytes(ed25519.SeedSize))
+		apps = append(apps, server.StoredTenant{Name: name, Number: number, Owner: developer, Settings: settings, SigningKey: key})
+		numbers = append(numbers, number)
+	}
+	must(fx.t, fx.UpdateStoredTenants(apps, nil))
+	return numbers
+}
+
+func (fx *poolFixture) uses() map[string]poolUse {
+	listChats := func() error { return statusError(fx.ann.tryCall("Dialogs.List", "{}")) }
+	video := servertest.ReadFile(fx.t, "../../internal/media/testdata/video.mp4")
+	sendVideo := func() error { return statusError(fx.bot.upload("sendVideo", "a.mp4", video, "video", "attach://file")) }
+	awaitWebhook := func() {
+		fx.webhook.await(fx.t, fmt.Sprintf(`"MessageSent","content":{"text":{"text":"text %d"`, fx.texts))
+	}
+	var question uint64
+	ask := func() error {
+		question = fx.SendText(fx.t, "ann", fx.chat, "When is high tide?")
+		return nil
+	}
+	awaitAnswer := func() { fx.awaitAnswer(fx.t, fx.chat, question) }
+	return map[string]poolUse{
+		"assistant_answers":     {request: ask, await: awaitAnswer, perTenant: true},
+		"assistant_streams:ask": {request: ask, await: awaitAnswer},
+		"bot_media_probes":      {request: sendVideo},
+		"bot_request_memory":    {request: fx.sendLargeBotRequest},
+		"bot_uploads":           {request: sendVideo},
+		"bot_webhooks":          {request: fx.writeToWebhookBot, await: func() { fx.awaitVisit(fmt.Sprint("/bot", fx.texts)) }},
+		"connections":           {request: fx.connectAndFollow, perTenant: true},
+		"exports":               {request: fx.export},
+		"http_connections":      {request: listChats},
+		"inline_queries":        {request: fx.startInlineQuery, await: fx.awaitInlineQuery},
+		"link_previews":         {request: fx.fetchPreview},
+		"long_polls":            {request: fx.pollForUpdates},
+		"message_checks":        {request: fx.sendText},
+		"outgoing_requests":     {request: fx.fetchPreview},
+		"password_hashing":      {request: fx.signUp},
+		"push_attempts":         {request: fx.notify, await: func() { fx.awaitVisit(fmt.Sprint("/push", fx.texts)) }, perTenant: true},
+		"push_senders":          {request: fx.notify, await: func() { fx.awaitVisit(fmt.Sprint("/push", fx.texts)) }, perTenant: true},
+		"queries":               {request: listChats},
+		"relay_allocations":     {request: fx.allocateRelay},
+		"request_memory":        {request: listChats},
+		"user_subscriptions":    {request: fx.connectAndFollow},
+		"webhooks":              {request: fx.sendText, await: awaitWebhook, perTenant: true},
+	}
+}
+
+func statusError(r servertest.Response) error {
+	if r.StatusCode != http.StatusOK {
+		return fmt.Errorf("status %d: %s", r.StatusCode, r.Text)
+	}
+	return nil
+}
+
+func (fx *poolFixture) awaitVisit(path string) {
+	for visited := ""; visited != path; {
+		visited = servertest.Receive(fx.t, fx.visits)
+	}
+}
+
+func (fx *poolFixture) sendText() error {
+	fx.texts++
+	return statusError(fx.ann.tryCall("Messages.Send", `{"conversation_id":%s,"content":{"text":{"text":"text %d"}}}`, fx.direct, fx.texts))
+}
+
+func (fx *poolFixture) connectAndFollow() error {
+	socket, err := fx.dialWithToken(fx.t, fx.DeviceToken(fx.t, "ann", "laptop", 0))
+	if err != nil {
+		return err
+	}
+	defer socket.Close()
+	return socket.Subscribe(fx.t.Context(), "p:bob")
+}
+
+func (fx *poolFixture) export() error {
+	fx.ann.tryCall("Accounts.Export", `{"request_id":"export"}`)
+	return statusError(fx.ann.request("GET", "/v1/export", nil))
+}
+
+func (fx *poolFixture) fetchPreview() error {
+	reply := fx.ann.tryCall("Previews.Fetch", `{"url":%q}`, fx.site.URL)
+	if reply.Text == "{}" {
+		return errors.New("the site was not fetched")
+	}
+	return statusError(reply)
+}
+
+func (fx *poolFixture) signUp() error {
+	fx.texts++
+	return statusError(fx.anonymousClient(fx.t).tryCall("SignIn.Finish",
+		`{%s,"request_id":"1","sign_up":true,"proof":{"name":"gardener%d","answer":"correct horse"}}`, installation, fx.texts))
+}
+
+// notify sends a message to a new user who has a push subscription.
+func (fx *poolFixture) notify() error {
+	fx.texts++
+	user := fmt.Sprint("user", fx.texts)
+	fx.consent(fx.t, user, "push")
+	fx.callOK(fx.t, user, "Push.Register", `{"address":{"provider":"WEB_PUSH","token":"%s/push%d","auth":"BTBZMqHH6r4Tts7J_aSIgg",
+		"p256dh":"BCVxsr7N_eNgVRqvHtD0zTZsEc6-VV-JvLexhqUzORcxaOzi6-AYWXvTBHm4bjyPjs7Vd8pZGH6SRpkNtoIAiw4"}}`, fx.site.URL, fx.texts)
+	fx.SendText(fx.t, "ann", fx.createConversation(fx.t, "ann", "Directs.Open", fmt.Sprintf(`{"user_id":%q}`, user)), "Lunch?")
+	return nil
+}
+
+func (fx *poolFixture) allocateRelay() error {
+	_, err := fx.relayAccess(fx.t, "ann", fx.joinCall(fx.t, fx.direct, "ann")).allocate(fx.t)
+	return err
+}
+
+func (fx *poolFixture) sendLargeBotRequest() error {
+	return statusError(fx.bot.tryCall("getMe", `{"unused":%q}`, strings.Repeat("x", 20<<10)))
+}
+
+func (fx *poolFixture) pollForUpdates() error {
+	fx.bot.call("deleteWebhook", `{"drop_pending_updates":true}`)
+	return statusError(fx.bot.tryCall("getUpdates", `{"timeout":1}`))
+}
+
+func (fx *poolFixture) writeToWebhookBot() error {
+	fx.texts++
+	fx.bot.call("setWebhook", `{"url":"%s/bot%d","drop_pending_updates":true}`, fx.site.URL, fx.texts)
+	fx.SendText(fx.t, "ann", fx.bot.conversation, "hello")
+	return nil
+}
+
+func (fx *poolFixture) startInlineQuery() error {
+	fx.bot.call("deleteWebhook", `{"drop_pending_updates":true}`)
+	go func() { // The next query or the server's shutdown ends it.
+		_, _ = fx.Call("ann", "Inline.Query", fmt.Sprintf(`{"bot_id":%q,"conversation_id":%s,"query":"tides"}`, fx.bot.UserID, fx.direct))
+	}()
+	return nil
+}
+
+func (fx *poolFixture) awaitInlineQuery() {
+	fx.bot.call("getUpdates", `{"timeout":20}`).Want(fx.t, 200, `"query":"tides"`)
+}
