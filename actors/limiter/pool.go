@@ -105,7 +105,7 @@ func (p *Pool) EmptyLease(party Party) Lease {
 	h := holder{account: party.Account, tenant: party.Tenant, anonymous: party.Anonymous}
 	if p.tenants != nil && party.Tenant != 0 {
 		h.developer = p.tenants.Developer(party.Tenant)
-		h.onlyTenant = p.tenants.Len() == 1
+		h.onlyTenant = p.tenants.Len() <= 1
 	}
 	return Lease{pool: p, holder: h}
 }

@@ -97,6 +97,7 @@ func TestListener_KeepsBusyConnection(t *testing.T) {
 	t.Parallel()
 	fx := start(t, twoConnections)
 	asked := fx.blockCalls()
+	fx.server.busy.SetCapacity(100) // Downloads can occupy the connections that requests leave.
 	first, second := send(fx.request(t, "Messages.Send", hello)), send(fx.request(t, "Messages.Send", hello))
 	done := []func(entity.Result){<-asked, <-asked}
 	if _, err := io.ReadAll(fx.dial(t)); err != nil {

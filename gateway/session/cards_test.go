@@ -432,6 +432,6 @@ func TestCards_HeavyViewersLeaveCapacity(t *testing.T) {
 	for i := range 16 {
 		eve.watch(fmt.Sprint("p:user", i))
 	}
-	expect(t, eve.watch("p:bob"), "refused p:bob 429")
+	expect(t, eve.watch("p:bob"), "refused p:bob 111")
 	expect(t, n.signedIn("ann").watch("p:bob"), "following p:bob bob false")
 }

@@ -34,9 +34,7 @@ func TestListen_AcceptsManyConnectionsPerRound(t *testing.T) {
 		t.Cleanup(func() { _ = conn.Close() })
 	}
 	dial()
-	for len(*fx.server.loops.Load()) == 0 {
-		runtime.Gosched()
-	}
+	waitFor(t, "the loop has a connection", func() bool { return fx.server.Connections() == 1 })
 	execute := func(f func()) {
 		err := (*fx.server.loops.Load())[0].gnet.Execute(context.Background(), gnet.RunnableFunc(func(context.Context) error {
 			f()

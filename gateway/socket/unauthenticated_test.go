@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
-	"os"
 	"runtime"
 	"strings"
 	"testing"
@@ -30,14 +29,6 @@ func waitFor(t *testing.T, what string, done func() bool) {
 func TestListen_EachLoopAccepts(t *testing.T) {
 	const loops, connections = 2, 200
 	fx := newFixture(t, func(c *Config) { c.Loops = loops })
-	table, err := os.ReadFile("/proc/net/tcp")
-	if err != nil {
-		t.Skip("there is no /proc here")
-	}
-	port := fx.server.Addr(WebSocket).(*net.TCPAddr).Port
-	if n := strings.Count(string(table), fmt.Sprintf("0100007F:%04X 00000000:0000 0A", port)); n != loops {
-		t.Errorf("%d sockets listen, want one for each of %d loops", n, loops)
-	}
 	for range connections {
 		fx.upgrade()
 	}

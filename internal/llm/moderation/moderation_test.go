@@ -18,6 +18,7 @@ import (
 
 	signer "github.com/standard-webhooks/standard-webhooks/libraries/go"
 
+	"kith/actors/limiter"
 	"kith/internal/llm"
 	"kith/internal/outbound"
 )
@@ -34,7 +35,7 @@ var rules = map[string]Rule{
 func reviewer(t testing.TB, c Config) *Reviewer {
 	t.Helper()
 	pool := outbound.NewPool(nil, "")
-	r, err := New(c, pool, 1)
+	r, err := New(c, pool, limiter.Party{Tenant: 1})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -22,7 +22,7 @@ func (fx *fixture) checked(text string) entity.Outcome {
 
 func (fx *fixture) beginCheck(user, text string) <-chan entity.Outcome {
 	q := &entity.PendingAsk{
-		To: entity.Ref{Tenant: 1, Kind: pb.Kind_OUTSIDE}, Caller: entity.Caller{Tenant: 1, User: user},
+		To: entity.Ref{Tenant: 1, Kind: pb.Kind_OUTSIDE}, Caller: entity.UserCaller(1, user, ""),
 		Req: &pb.CheckMessageRequest{ConversationId: conversation, Content: pb.TextContent(text)},
 	}
 	over := make(chan entity.Outcome, 1)
