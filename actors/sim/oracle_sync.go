@@ -236,7 +236,7 @@ func (o *oracle) applyMissedEvents(has *localConversation, t *conversationModel,
 			return fmt.Sprintf("%s %d is out of order: it comes after %d and must be at most %d", name, e.Seq, at, item.Through)
 		}
 		for seq := max(at+1, has.floor); seq < e.Seq; seq++ {
-			if t.mayRead(user, seq) && !t.expired[seq] {
+			if t.mustSync(user, seq) && !t.expired[seq] {
 				return fmt.Sprintf("event %d is missing", seq)
 			}
 		}
@@ -246,7 +246,7 @@ func (o *oracle) applyMissedEvents(has *localConversation, t *conversationModel,
 		} else if isStub {
 			continue
 		}
-		if _, ok := body.(*pb.Hole); ok != !t.mayRead(user, e.Seq) {
+		if _, isHole := body.(*pb.Hole); isHole && t.mustSync(user, e.Seq) || !isHole && !t.mayRead(user, e.Seq) {
 			return fmt.Sprintf("wrong %s %d: may read this event = %v", name, e.Seq, t.mayRead(user, e.Seq))
 		}
 		if problem := o.applyToDevice(has, t, user, e.Seq, body); problem != "" {
@@ -254,7 +254,7 @@ func (o *oracle) applyMissedEvents(has *localConversation, t *conversationModel,
 		}
 	}
 	for seq := max(at+1, has.floor); seq <= item.Through; seq++ {
-		if t.mayRead(user, seq) && !t.expired[seq] {
+		if t.mustSync(user, seq) && !t.expired[seq] {
 			return fmt.Sprintf("event %d is missing", seq)
 		}
 	}
@@ -266,6 +266,12 @@ func (o *oracle) applyMissedEvents(has *localConversation, t *conversationModel,
 	}
 	has.through = item.Through
 	return ""
+}
+
+// mustSync reports whether a sync must contain an event. A user who has just left a page or a tribe may still read its
+// public posts, but the dialog is about to disappear, so the sync can omit them.
+func (t *conversationModel) mustSync(user string, seq uint64) bool {
+	return t.mayRead(user, seq) && (t.isMember(user) || !t.hasPosts())
 }
 
 // applyToDevice changes the device's copy in the same way as a client.

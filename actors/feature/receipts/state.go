@@ -31,6 +31,9 @@ func isDeleted(v *entity.View, m *pb.Member) bool {
 	return m.Role == pb.Role_ROLE_UNSPECIFIED || m.HiddenOrdinal == v.Head().Ordinal // Newer messages may have expired.
 }
 
+// Whether lastMessage considers an app's quiet commands.
+const withCommands, withoutCommands = true, false
+
 // lastAt returns the time of the last message that m may read, or 0. Restricted posts count only for their
 // author, because checking their audience would require querying other entities.
 func lastAt(v *entity.View, m *pb.Member) int64 {
@@ -55,7 +58,7 @@ func lastAt(v *entity.View, m *pb.Member) int64 {
 			return v.EventTime(message).UnixMilli()
 		}
 	}
-	if message := lastMessage(v, scope); message != nil {
+	if message := lastMessage(v, scope, withCommands); message != nil {
 		return v.EventTime(message).UnixMilli()
 	}
 	return 0
@@ -91,7 +94,7 @@ func state(v *entity.View, req *pb.StateRequest) (*pb.StateResponse, error) {
 	}
 	now := &pb.DialogState{Head: lastOf(v, m), Deleted: isDeleted(v, m)}
 	if !conversation.HasPerReaderVisibility(v) {
-		if last := lastMessage(v, conversation.DeliveredScope(v, m)); last != nil {
+		if last := lastMessage(v, conversation.DeliveredScope(v, m), withoutCommands); last != nil {
 			now.Last = last.Wire()
 		}
 	}
@@ -158,12 +161,12 @@ func isCommand(e *entity.Event) bool {
 }
 
 // lastMessage returns the last message that a reader may see, or nil. It skips an app's commands.
-func lastMessage(v *entity.View, scope entity.ReadScope) (last *entity.Event) {
+func lastMessage(v *entity.View, scope entity.ReadScope, commands bool) (last *entity.Event) {
 	tries := lastTries
 	for _, in := range slices.Backward(scope.Intervals) {
 		v.MessagesBefore(cmp.Or(in.Through, v.Head().Seq)+1, func(e *entity.Event) bool {
 			tries--
-			if e.Seq >= in.From && !isCommand(e) {
+			if e.Seq >= in.From && (commands || !isCommand(e)) {
 				last = v.Visible(e, scope)
 			}
 			return last == nil && tries > 0 && e.Seq > in.From
