@@ -24,7 +24,7 @@ type poolUse struct {
 	request func() error
 	// await waits for the work that follows the request. If it is nil, the request itself needs the pool.
 	await func()
-	// perTenant means that the pool does not tell a tenant's accounts apart.
+	// perTenant means that ann's account does not pay for the request.
 	perTenant bool
 }
 
@@ -52,32 +52,41 @@ func TestPools_OnePartyCannotStarveAnother(t *testing.T) {
 			}
 			continue
 		}
-		attackers := map[string][]limiter.Party{"a developer with five apps": accountsOf(200, apps...)}
-		if !use.perTenant {
-			attackers["another account"] = accountsOf(1, demo)
+		payer := limiter.PartyOf(entity.UserCaller(demo, "ann", ""))
+		if use.perTenant {
+			payer = limiter.Party{Tenant: demo}
 		}
-		for attacker, parties := range attackers {
-			release := saturate(pool, parties)
-			if err := use.request(); err != nil {
-				t.Errorf("%s, saturated by %s: %v", name, attacker, err)
-			} else if use.await != nil {
-				use.await()
-			}
-			release()
-		}
-
-		// The request must really depend on the pool.
-		release := saturate(pool, append(accountsOf(1000, demo), limiter.Party{Tenant: demo}))
-		rejected := pool.Stats().Rejected
-		err := use.request()
-		servertest.Eventually(t, name+" rejects the request", func() bool { return pool.Stats().Rejected > rejected })
-		if err == nil && use.await == nil {
-			t.Errorf("%s, saturated by the caller's tenant: the request succeeded", name)
-		}
-		release()
+		t.Log(name)
+		use.wantRejected(t, pool, payer)
+		use.wantServed(t, pool, "a developer with five apps", accountsOf(200, apps...))
+		use.wantServed(t, pool, "another account", accountsOf(1, demo))
 	}
 	for name := range uses {
 		t.Errorf("the server has no pool %s", name)
+	}
+}
+
+// wantRejected checks that the request is charged to payer, by using up that party's share first.
+func (u poolUse) wantRejected(t *testing.T, pool *limiter.Pool, payer limiter.Party) {
+	name := pool.Stats().Name
+	servertest.Eventually(t, name+" is idle", func() bool { return pool.Stats().Used == 0 })
+	release := saturate(pool, []limiter.Party{payer})
+	defer release()
+	rejected := pool.Stats().Rejected
+	err := u.request()
+	servertest.Eventually(t, name+" rejects the request", func() bool { return pool.Stats().Rejected > rejected })
+	if err == nil && u.await == nil {
+		t.Errorf("%s: a request beyond the caller's share succeeded", name)
+	}
+}
+
+func (u poolUse) wantServed(t *testing.T, pool *limiter.Pool, attacker string, parties []limiter.Party) {
+	release := saturate(pool, parties)
+	defer release()
+	if err := u.request(); err != nil {
+		t.Errorf("%s, saturated by %s: %v", pool.Stats().Name, attacker, err)
+	} else if u.await != nil {
+		u.await()
 	}
 }
 
@@ -170,6 +179,13 @@ func (fx *poolFixture) uses() map[string]poolUse {
 		return nil
 	}
 	awaitAnswer := func() { fx.awaitAnswer(fx.t, fx.chat, question) }
+	var connected chan error
+	connect := func() error {
+		done := make(chan error, 1)
+		connected = done
+		go func() { done <- fx.connectAndFollow() }() // The client retries until it is admitted.
+		return nil
+	}
 	return map[string]poolUse{
 		"assistant_answers":     {request: ask, await: awaitAnswer, perTenant: true},
 		"assistant_streams:ask": {request: ask, await: awaitAnswer},
@@ -177,7 +193,7 @@ func (fx *poolFixture) uses() map[string]poolUse {
 		"bot_request_memory":    {request: fx.sendLargeBotRequest},
 		"bot_uploads":           {request: sendVideo},
 		"bot_webhooks":          {request: fx.writeToWebhookBot, await: func() { fx.awaitVisit(fmt.Sprint("/bot", fx.texts)) }},
-		"connections":           {request: fx.connectAndFollow, perTenant: true},
+		"connections":           {request: connect, await: func() { must(fx.t, servertest.Receive(fx.t, connected)) }, perTenant: true},
 		"exports":               {request: fx.export},
 		"http_connections":      {request: listChats},
 		"inline_queries":        {request: fx.startInlineQuery, await: fx.awaitInlineQuery},
@@ -185,7 +201,7 @@ func (fx *poolFixture) uses() map[string]poolUse {
 		"long_polls":            {request: fx.pollForUpdates},
 		"message_checks":        {request: fx.sendText},
 		"outgoing_requests":     {request: fx.fetchPreview},
-		"password_hashing":      {request: fx.signUp},
+		"password_hashing":      {request: fx.signUp, perTenant: true},
 		"push_attempts":         {request: fx.notify, await: func() { fx.awaitVisit(fmt.Sprint("/push", fx.texts)) }, perTenant: true},
 		"push_senders":          {request: fx.notify, await: func() { fx.awaitVisit(fmt.Sprint("/push", fx.texts)) }, perTenant: true},
 		"queries":               {request: listChats},
@@ -283,5 +299,7 @@ func (fx *poolFixture) startInlineQuery() error {
 }
 
 func (fx *poolFixture) awaitInlineQuery() {
-	fx.bot.call("getUpdates", `{"timeout":20}`).Want(fx.t, 200, `"query":"tides"`)
+	servertest.Eventually(fx.t, "the bot gets the query", func() bool {
+		return strings.Contains(fx.bot.call("getUpdates", `{}`).Text, `"query":"tides"`)
+	})
 }
