@@ -142,7 +142,8 @@ func newPoolFixture(t *testing.T) *poolFixture {
 	}))
 	t.Cleanup(fx.site.Close)
 	fx.assistantFixture = newAssistantFixture(t, fake.New(), append(fx.webhook.settings,
-		"tenants.demo.webhook.check=refuse", "tenants.demo.push.insecure_endpoints=true", "tenants.demo.push.wait=1ms",
+		"tenants.demo.accounts=kith", "tenants.demo.webhook.check=refuse",
+		"tenants.demo.push.insecure_endpoints=true", "tenants.demo.push.wait=1ms",
 		"link_previews.private_hosts="+fx.site.Listener.Addr().String())...)
 	fx.ann, fx.direct = fx.clientFor(t, "ann"), fx.OpenDirect(t)
 	fx.bot.testBot = fx.createBot(t, cli.BotCreateCmd{Username: "media_bot", Owner: "ann", Inline: true, InsecureURLs: true})
