@@ -31,6 +31,7 @@ type poolUse struct {
 // poolsTestedElsewhere names the test of each pool that no simple request reaches.
 var poolsTestedElsewhere = map[string]string{
 	"commands":          "TestAdmission_FloodLeavesRoomForOthers",
+	"costly_media":      "TestScheduler_BacklogOfOneTenantDoesNotDelayAnother",
 	"easemob_transfers": "TestPool_LeavesRoomForOthers",
 	"relay_bandwidth":   "TestRelay_FloodLeavesRoomForOthers",
 	"relay_connections": "TestRelay_FloodLeavesRoomForOthers",
@@ -121,7 +122,7 @@ func saturate(pool *limiter.Pool, parties []limiter.Party) (release func()) {
 	}
 }
 
-// A poolFixture is a server on which ann has an assistant, a bot and a chat with bob, who has a push subscription.
+// A poolFixture is a server on which ann has an assistant, a bot and a chat with bob.
 type poolFixture struct {
 	*assistantFixture
 	t       *testing.T
@@ -171,6 +172,8 @@ func (fx *poolFixture) uses() map[string]poolUse {
 	listChats := func() error { return statusError(fx.ann.tryCall("Dialogs.List", "{}")) }
 	video := servertest.ReadFile(fx.t, "../../internal/media/testdata/video.mp4")
 	sendVideo := func() error { return statusError(fx.bot.upload("sendVideo", "a.mp4", video, "video", "attach://file")) }
+	photo := jpegWithMetadata(fx.t, "camera")
+	sendPhoto := func() error { return statusError(fx.bot.upload("sendPhoto", "a.jpg", photo, "photo", "attach://file")) }
 	awaitWebhook := func() {
 		fx.webhook.await(fx.t, fmt.Sprintf(`"MessageSent","content":{"text":{"text":"text %d"`, fx.texts))
 	}
@@ -196,10 +199,12 @@ func (fx *poolFixture) uses() map[string]poolUse {
 		"bot_webhooks":          {request: fx.writeToWebhookBot, await: func() { fx.awaitVisit(fmt.Sprint("/bot", fx.texts)) }},
 		"connections":           {request: connect, await: func() { must(fx.t, servertest.Receive(fx.t, connected)) }, perTenant: true},
 		"exports":               {request: fx.export},
+		"file_transfers":        {request: sendPhoto},
 		"http_connections":      {request: listChats},
 		"inline_queries":        {request: fx.startInlineQuery, await: fx.awaitInlineQuery},
 		"link_previews":         {request: fx.fetchPreview},
 		"long_polls":            {request: fx.pollForUpdates},
+		"media":                 {request: sendPhoto},
 		"message_checks":        {request: fx.sendText},
 		"outgoing_requests":     {request: fx.fetchPreview},
 		"password_hashing":      {request: fx.signUp, perTenant: true},
@@ -266,6 +271,7 @@ func (fx *poolFixture) notify() error {
 	fx.consent(fx.t, user, "push")
 	fx.callOK(fx.t, user, "Push.Register", `{"address":{"provider":"WEB_PUSH","token":"%s/push%d","auth":"BTBZMqHH6r4Tts7J_aSIgg",
 		"p256dh":"BCVxsr7N_eNgVRqvHtD0zTZsEc6-VV-JvLexhqUzORcxaOzi6-AYWXvTBHm4bjyPjs7Vd8pZGH6SRpkNtoIAiw4"}}`, fx.site.URL, fx.texts)
+	fx.callOK(fx.t, user, "Directs.Open", `{"user_id":"ann"}`) // Message requests are not pushed.
 	fx.SendText(fx.t, "ann", fx.createConversation(fx.t, "ann", "Directs.Open", fmt.Sprintf(`{"user_id":%q}`, user)), "Lunch?")
 	return nil
 }

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"time"
 
+	"kith/actors/entity"
 	"kith/actors/limiter"
 	"kith/storage/objects"
 )
@@ -34,6 +35,9 @@ func (r *request) newSpool() (*spool, error) {
 	}
 	if s.file, err = r.Files.CreateTemp(r.bot.caller, maxUploadBytes); err != nil {
 		s.blocks.Release()
+		if entity.Public(err).Code == entity.TooLarge {
+			return nil, err
+		}
 		return nil, errCannotSpool
 	}
 	return s, nil
