@@ -57,7 +57,6 @@ func TestPools_OnePartyCannotStarveAnother(t *testing.T) {
 		if use.perTenant {
 			payer = limiter.Party{Tenant: demo}
 		}
-		t.Log(name)
 		use.wantRejected(t, pool, payer)
 		use.wantServed(t, pool, "a developer with five apps", accountsOf(200, apps...))
 		use.wantServed(t, pool, "another account", accountsOf(1, demo))
@@ -132,7 +131,7 @@ type poolFixture struct {
 	webhook *webhookEndpoint
 	site    *httptest.Server // a web page, a push service and a bot's webhook
 	visits  chan string      // the paths that site has served
-	texts   int
+	serial  int              // makes names and paths unique
 }
 
 func newPoolFixture(t *testing.T) *poolFixture {
@@ -174,9 +173,12 @@ func (fx *poolFixture) uses() map[string]poolUse {
 	sendVideo := func() error { return statusError(fx.bot.upload("sendVideo", "a.mp4", video, "video", "attach://file")) }
 	photo := jpegWithMetadata(fx.t, "camera")
 	sendPhoto := func() error { return statusError(fx.bot.upload("sendPhoto", "a.jpg", photo, "photo", "attach://file")) }
-	awaitWebhook := func() {
-		fx.webhook.await(fx.t, fmt.Sprintf(`"MessageSent","content":{"text":{"text":"text %d"`, fx.texts))
+	var group json.Number
+	createGroup := func() error {
+		group = fx.createGroup(fx.t)
+		return nil
 	}
+	awaitWebhook := func() { fx.webhook.await(fx.t, fmt.Sprintf(`"conversation_id":%s`, group)) }
 	var question uint64
 	ask := func() error {
 		question = fx.SendText(fx.t, "ann", fx.chat, "When is high tide?")
@@ -196,7 +198,7 @@ func (fx *poolFixture) uses() map[string]poolUse {
 		"bot_media_probes":      {request: sendVideo},
 		"bot_request_memory":    {request: fx.sendLargeBotRequest},
 		"bot_uploads":           {request: sendVideo},
-		"bot_webhooks":          {request: fx.writeToWebhookBot, await: func() { fx.awaitVisit(fmt.Sprint("/bot", fx.texts)) }},
+		"bot_webhooks":          {request: fx.writeToWebhookBot, await: func() { fx.awaitVisit(fmt.Sprint("/bot", fx.serial)) }},
 		"connections":           {request: connect, await: func() { must(fx.t, servertest.Receive(fx.t, connected)) }, perTenant: true},
 		"exports":               {request: fx.export},
 		"file_transfers":        {request: sendPhoto},
@@ -208,13 +210,13 @@ func (fx *poolFixture) uses() map[string]poolUse {
 		"message_checks":        {request: fx.sendText},
 		"outgoing_requests":     {request: fx.fetchPreview},
 		"password_hashing":      {request: fx.signUp, perTenant: true},
-		"push_attempts":         {request: fx.notify, await: func() { fx.awaitVisit(fmt.Sprint("/push", fx.texts)) }, perTenant: true},
-		"push_senders":          {request: fx.notify, await: func() { fx.awaitVisit(fmt.Sprint("/push", fx.texts)) }, perTenant: true},
+		"push_attempts":         {request: fx.notify, await: func() { fx.awaitVisit(fmt.Sprint("/push", fx.serial)) }, perTenant: true},
+		"push_senders":          {request: fx.notify, await: func() { fx.awaitVisit(fmt.Sprint("/push", fx.serial)) }, perTenant: true},
 		"queries":               {request: listChats},
 		"relay_allocations":     {request: fx.allocateRelay},
 		"request_memory":        {request: listChats},
 		"user_subscriptions":    {request: fx.connectAndFollow},
-		"webhooks":              {request: fx.sendText, await: awaitWebhook, perTenant: true},
+		"webhooks":              {request: createGroup, await: awaitWebhook, perTenant: true},
 	}
 }
 
@@ -232,8 +234,7 @@ func (fx *poolFixture) awaitVisit(path string) {
 }
 
 func (fx *poolFixture) sendText() error {
-	fx.texts++
-	return statusError(fx.ann.tryCall("Messages.Send", `{"conversation_id":%s,"content":{"text":{"text":"text %d"}}}`, fx.direct, fx.texts))
+	return statusError(fx.ann.tryCall("Messages.Send", `{"conversation_id":%s,"content":{"text":{"text":"hello"}}}`, fx.direct))
 }
 
 func (fx *poolFixture) connectAndFollow() error {
@@ -259,18 +260,18 @@ func (fx *poolFixture) fetchPreview() error {
 }
 
 func (fx *poolFixture) signUp() error {
-	fx.texts++
+	fx.serial++
 	return statusError(fx.anonymousClient(fx.t).tryCall("SignIn.Finish",
-		`{%s,"request_id":"1","sign_up":true,"proof":{"name":"gardener%d","answer":"correct horse"}}`, installation, fx.texts))
+		`{%s,"request_id":"1","sign_up":true,"proof":{"name":"gardener%d","answer":"correct horse"}}`, installation, fx.serial))
 }
 
 // notify sends a message to a new user who has a push subscription.
 func (fx *poolFixture) notify() error {
-	fx.texts++
-	user := fmt.Sprint("user", fx.texts)
+	fx.serial++
+	user := fmt.Sprint("user", fx.serial)
 	fx.consent(fx.t, user, "push")
 	fx.callOK(fx.t, user, "Push.Register", `{"address":{"provider":"WEB_PUSH","token":"%s/push%d","auth":"BTBZMqHH6r4Tts7J_aSIgg",
-		"p256dh":"BCVxsr7N_eNgVRqvHtD0zTZsEc6-VV-JvLexhqUzORcxaOzi6-AYWXvTBHm4bjyPjs7Vd8pZGH6SRpkNtoIAiw4"}}`, fx.site.URL, fx.texts)
+		"p256dh":"BCVxsr7N_eNgVRqvHtD0zTZsEc6-VV-JvLexhqUzORcxaOzi6-AYWXvTBHm4bjyPjs7Vd8pZGH6SRpkNtoIAiw4"}}`, fx.site.URL, fx.serial)
 	fx.callOK(fx.t, user, "Directs.Open", `{"user_id":"ann"}`) // Message requests are not pushed.
 	fx.SendText(fx.t, "ann", fx.createConversation(fx.t, "ann", "Directs.Open", fmt.Sprintf(`{"user_id":%q}`, user)), "Lunch?")
 	return nil
@@ -291,8 +292,8 @@ func (fx *poolFixture) pollForUpdates() error {
 }
 
 func (fx *poolFixture) writeToWebhookBot() error {
-	fx.texts++
-	fx.bot.call("setWebhook", `{"url":"%s/bot%d","drop_pending_updates":true}`, fx.site.URL, fx.texts)
+	fx.serial++
+	fx.bot.call("setWebhook", `{"url":"%s/bot%d","drop_pending_updates":true}`, fx.site.URL, fx.serial)
 	fx.SendText(fx.t, "ann", fx.bot.conversation, "hello")
 	return nil
 }
