@@ -76,6 +76,9 @@ function startWorker(outDir) {
 /** The client's debounce delays are at most this long, in ms. The tests skip them. */
 const maxDebounce = 150;
 
+/** How long `settle` waits, in ms. */
+const settleTimeout = 60_000;
+
 export class FilteredClient {
   /** Everything that has left the client, as text. */
   sent = [];
@@ -131,13 +134,15 @@ export class FilteredClient {
   async reconnect() {
     const socket = this.#socket;
     socket.terminate();
-    while (this.#socket === socket || !this.kith.core.connection.connected.value) await sleep(1);
+    await until(true, () => this.#socket !== socket && this.kith.core.connection.connected.value);
     await this.settle();
   }
 
   /** settle waits until the client and its engine have no more work. */
   async settle() {
+    const deadline = Date.now() + settleTimeout;
     for (let before; before !== this.#activity || this.#pending.size; ) {
+      if (Date.now() > deadline) throw new Error('the client does not stop working');
       before = this.#activity;
       await sleep(2);
       await this.encryption.acceptIdentity(''); // Runs after the engine's queued jobs.
