@@ -5,7 +5,6 @@ package actors_test
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"go/ast"
 	"go/parser"
@@ -20,8 +19,6 @@ import (
 	"strings"
 	"testing"
 	"testing/fstest"
-
-	"kith/actors/entity"
 )
 
 // module is the module path from go.mod, with a trailing slash.
@@ -80,7 +77,7 @@ var imports = map[string]string{
 	"gateway/client":         "actors/entity actors/pb gateway/wire sdk/go/transport",
 	"gateway/httpapi":        "actors/entity actors/pb actors/policy actors/invoke gateway/wire gateway/auth gateway/ratelimit gateway/activity",
 	"gateway/ratelimit":      "actors/entity actors/tenancy actors/policy",
-	"gateway/session":        "actors/entity actors/pb actors/policy gateway/wire gateway/auth gateway/ratelimit gateway/activity",
+	"gateway/session":        "actors/entity actors/tenancy actors/pb actors/policy gateway/wire gateway/auth gateway/ratelimit gateway/activity",
 	"gateway/socket":         "actors/entity actors/pb gateway/wire gateway/ratelimit gateway/session gateway/socket/tlsloop",
 	"gateway/socket/tlsloop": "",
 	"gateway/wire":           "actors/entity actors/pb",
@@ -92,7 +89,7 @@ var imports = map[string]string{
 	"internal/claims/claimstest":   "internal/claims",
 	"internal/datadir/datadirtest": "storage/cryptfs storage/keyring",
 
-	"gateway/httpapi/httpapitest": "actors/entity actors/feature actors/pb actors/policy gateway/auth gateway/httpapi gateway/ratelimit",
+	"gateway/httpapi/httpapitest": "actors/entity actors/tenancy actors/feature actors/pb actors/policy gateway/auth gateway/httpapi gateway/ratelimit",
 	"gateway/turnclient":          "actors/pb",
 
 	"internal/claims":              "actors/policy",

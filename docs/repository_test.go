@@ -30,6 +30,10 @@ var (
 	markdownLink = regexp.MustCompile(`\]\(([^):/][^): ]*)\)`)
 	heading      = regexp.MustCompile(`(?m)^#+ (.*)`)
 	punctuation  = regexp.MustCompile(`[^a-z0-9 -]`)
+
+	tableRow        = regexp.MustCompile(`(?m)^\|.*`)
+	testName        = regexp.MustCompile(`\bTest[A-Z]\w+`)
+	testDeclaration = regexp.MustCompile(`(?m)^func (Test\w+)`)
 )
 
 func TestLinks_ResolveInRepository(t *testing.T) {
@@ -57,6 +61,31 @@ func placesIn(file string) (places []string) {
 		places = append(places, strings.ReplaceAll(punctuation.ReplaceAllString(strings.ToLower(h[1]), ""), " ", "-"))
 	}
 	return places
+}
+
+func TestThreatModel_EveryRowNamesExistingTests(t *testing.T) {
+	declared := map[string]bool{}
+	for _, file := range written(".go") {
+		if !strings.HasSuffix(file, "_test.go") {
+			continue
+		}
+		for _, match := range testDeclaration.FindAllSubmatch(must(fs.ReadFile(repository, file)), -1) {
+			declared[string(match[1])] = true
+		}
+	}
+	rows := tableRow.FindAllString(string(must(fs.ReadFile(repository, "SECURITY.md"))), -1)
+	const headerRows = 2
+	for _, row := range rows[headerRows:] {
+		names := testName.FindAllString(row, -1)
+		if len(names) == 0 {
+			t.Errorf("this row names no test: %s", row)
+		}
+		for _, name := range names {
+			if !declared[name] {
+				t.Errorf("SECURITY.md names %s, which does not exist", name)
+			}
+		}
+	}
 }
 
 func TestGuides_AreAllServed(t *testing.T) {
