@@ -2,6 +2,7 @@ package bench
 
 import (
 	"fmt"
+	"net/netip"
 	"syscall"
 	"testing"
 
@@ -16,7 +17,7 @@ func BenchmarkLiveMove(b *testing.B) {
 	number, _ := w.host.Tenant(tenant)
 	for _, c := range []struct{ members, sharing, near uint32 }{{2, 1, 0}, {2, 2, 100}, {20, 1, 0}, {200, 1, 0}, {200, 20, 100}} {
 		person := func(i uint32) entity.Caller {
-			who, _, _ := verifier(number).Verify(fmt.Sprint("walker", i))
+			who, _, _ := verifier(number).Verify(fmt.Sprint("walker", i), netip.Addr{})
 			return who
 		}
 		me := person(0)

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"log/slog"
+	"net/netip"
 	"syscall"
 	"testing"
 	"time"
@@ -70,7 +71,7 @@ func newLoginServer(b *testing.B, conversations int) *loginServer {
 	b.Cleanup(w.stop)
 	number, _ := w.host.Tenant(tenant)
 	for i := range conversations {
-		other, _, _ := verifier(number).Verify(fmt.Sprint("friend", i))
+		other, _, _ := verifier(number).Verify(fmt.Sprint("friend", i), netip.Addr{})
 		direct := w.call(other, "Directs.Open", &pb.OpenDirectRequest{UserId: "me"}).(*pb.OpenDirectResponse)
 		w.call(other, "Messages.Send", &pb.SendRequest{ConversationId: direct.ConversationId, Content: pb.TextContent("hello")})
 	}

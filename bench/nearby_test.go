@@ -4,6 +4,7 @@ import (
 	"flag"
 	"fmt"
 	"math/rand/v2"
+	"net/netip"
 	"strings"
 	"sync"
 	"syscall"
@@ -24,7 +25,7 @@ func BenchmarkNearby(b *testing.B) {
 	w, r, centre := newLoginServer(b, 0), rand.New(rand.NewPCG(1, 1)), geo.Point{Lat: 48.861, Lng: 2.336}
 	number, _ := w.host.Tenant(tenant)
 	person := func(i int) entity.Caller {
-		who, _, _ := verifier(number).Verify(fmt.Sprint("walker", i))
+		who, _, _ := verifier(number).Verify(fmt.Sprint("walker", i), netip.Addr{})
 		return who
 	}
 	stadium, shown := geo.At(centre, geo.Finest).String(), 0
@@ -73,7 +74,7 @@ func BenchmarkEncounter(b *testing.B) {
 	all := func(do func(i int, who entity.Caller)) {
 		var done sync.WaitGroup
 		for i, room := 0, make(chan struct{}, 256); i < 2*b.N; i++ {
-			who, _, _ := verifier(number).Verify(fmt.Sprint("walker", i))
+			who, _, _ := verifier(number).Verify(fmt.Sprint("walker", i), netip.Addr{})
 			room <- struct{}{}
 			done.Go(func() { do(i, who); <-room })
 		}

@@ -2,6 +2,7 @@ package bench
 
 import (
 	"fmt"
+	"net/netip"
 	"strings"
 	"syscall"
 	"testing"
@@ -19,7 +20,7 @@ const peopleOnScreen = 50
 func BenchmarkPeople(b *testing.B) {
 	w := newLoginServer(b, peopleOnScreen)
 	number, _ := w.host.Tenant(tenant)
-	me, _, _ := verifier(number).Verify("me")
+	me, _, _ := verifier(number).Verify("me", netip.Addr{})
 	var ids []string
 	for i := range peopleOnScreen {
 		ids = append(ids, fmt.Sprint("friend", i))
@@ -71,8 +72,8 @@ func (w *loginServer) await(s interface{ Flush() bool }, what string, replies in
 func BenchmarkMay(b *testing.B) {
 	w := newLoginServer(b, 1)
 	number, _ := w.host.Tenant(tenant)
-	me, _, _ := verifier(number).Verify("me")
-	friend, _, _ := verifier(number).Verify("friend0")
+	me, _, _ := verifier(number).Verify("me", netip.Addr{})
+	friend, _, _ := verifier(number).Verify("friend0", netip.Addr{})
 	w.call(friend, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.PrivacyAction_INVITE, Audience: pb.Audience_CONTACTS})
 	w.call(friend, "Privacy.SetException", &pb.SetPrivacyExceptionRequest{Act: pb.PrivacyAction_INVITE, UserIds: []string{"somebody"}, Rule: pb.SetPrivacyExceptionRequest_REFUSED})
 	r := w.hub.Registry

@@ -2,6 +2,7 @@ package bench
 
 import (
 	"fmt"
+	"net/netip"
 	"syscall"
 	"testing"
 
@@ -27,7 +28,7 @@ func BenchmarkRoom(b *testing.B) {
 	for _, key := range []string{"room_messages_per_second", "speaker_messages_per_minute"} {
 		policy.KeyOf(key).Set(w.host.Policy(number), 1_000_000_000) // More than a configuration may say.
 	}
-	me, _, _ := verifier(number).Verify("me")
+	me, _, _ := verifier(number).Verify("me", netip.Addr{})
 	group := w.call(me, "Groups.Create", &pb.CreateGroupRequest{RequestId: "group", Name: "team"}).(*pb.CreateGroupResponse).ConversationId
 	room := w.call(me, "Rooms.Create", &pb.CreateRoomRequest{RequestId: "room", Name: "lobby"}).(*pb.CreateRoomResponse).ConversationId
 	content := pb.TextContent("a message of about fifty bytes, as people write them")

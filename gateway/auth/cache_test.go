@@ -146,6 +146,7 @@ func TestCache_RingOrder(t *testing.T) {
 
 func TestCache_LimitsInvalidTokensPerNetworkAndTenant(t *testing.T) {
 	fx := newFixture(t)
+	fx.verifier.steady = func() time.Time { return start }
 	c := NewCache(fx.verifier, DefaultCacheSize)
 	attacker, sameSite := netip.MustParseAddr("2001:db8:0:1::1"), netip.MustParseAddr("2001:db8:0:2::1")
 	for i := range 2 * failureRate.Burst { // Valid tokens cost nothing.

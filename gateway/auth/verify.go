@@ -79,6 +79,7 @@ type Verifier struct {
 	now      func() time.Time
 	parser   *jwt.Parser
 	failures ratelimit.Buckets[failureKey]
+	steady   func() time.Time // the clock of failures, which must not jump
 
 	// Latest returns the latest possible current time, if the clock is uncertain. Tokens
 	// that are valid at any time from now to Latest are accepted. Nil means that the clock
@@ -93,7 +94,7 @@ type Verifier struct {
 // It receives an empty name for a token without a "tenant" claim.
 func NewVerifier(find func(name string) *Tenant, now func() time.Time) *Verifier {
 	return &Verifier{
-		find: find, now: now, failures: ratelimit.NewBuckets[failureKey](),
+		find: find, now: now, failures: ratelimit.NewBuckets[failureKey](), steady: time.Now,
 		parser: jwt.NewParser(
 			jwt.WithValidMethods([]string{EdDSA, HS256, RS256, ES256}),
 			jwt.WithStrictDecoding(),
@@ -225,7 +226,7 @@ func (v *Verifier) verify(token string, from netip.Addr, skipWithheld bool) (ver
 			return nil, ErrSecretWithheld
 		}
 		if err == nil && from.IsValid() {
-			limited = v.failures.Take(failureKey{ratelimit.SiteOf(from), tenant.Number}, failureRate, v.now()) > 0
+			limited = v.failures.Take(failureKey{ratelimit.SiteOf(from), tenant.Number}, failureRate, v.steady()) > 0
 		}
 		if limited && key.Algorithm != HS256 {
 			return nil, ErrTooManyInvalidTokens

@@ -12,9 +12,9 @@ import (
 	gnetsocket "github.com/panjf2000/gnet/v2/pkg/socket"
 )
 
-// ListenersPerAddress is the number of listening sockets that all event loops together have for one address, unless
+// listenersPerAddress is the number of listening sockets that all event loops together have for one address, unless
 // there are more loops than that.
-const ListenersPerAddress = 128
+const listenersPerAddress = 64
 
 // listenersPerLoop returns how many listening sockets each event loop has for one address. gnet accepts one connection
 // per socket in each round of reads, and a round of an overloaded loop takes maxRound. With one socket, clients could
@@ -23,7 +23,7 @@ func listenersPerLoop(loops int) int {
 	if runtime.GOOS != "linux" {
 		return 1
 	}
-	return max(1, ListenersPerAddress/loops)
+	return max(1, listenersPerAddress/loops)
 }
 
 // portReservation holds an address until the event loops listen on it, each with its own

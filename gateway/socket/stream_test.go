@@ -393,8 +393,8 @@ func TestListen_EachLoopHasAllAddresses(t *testing.T) {
 		t.Skip("there is no /proc here")
 	}
 	for _, addr := range []net.Addr{fx.server.Addr(WebSocket), fx.server.Addr(Stream)} {
-		if n := strings.Count(string(table), fmt.Sprintf("0100007F:%04X 00000000:0000 0A", addr.(*net.TCPAddr).Port)); n != ListenersPerAddress {
-			t.Errorf("%d sockets listen at %v, want %d", n, addr, ListenersPerAddress)
+		if n := strings.Count(string(table), fmt.Sprintf("0100007F:%04X 00000000:0000 0A", addr.(*net.TCPAddr).Port)); n != listenersPerAddress {
+			t.Errorf("%d sockets listen at %v, want %d", n, addr, listenersPerAddress)
 		}
 	}
 }

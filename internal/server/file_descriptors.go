@@ -6,7 +6,6 @@ import (
 
 	"kith/actors/cluster"
 	"kith/gateway/httpapi"
-	"kith/gateway/socket"
 	"kith/internal/backup"
 	"kith/internal/config"
 	"kith/internal/outbound"
@@ -20,11 +19,8 @@ import (
 )
 
 // spareFiles is the allowance of file descriptors for everything not counted explicitly: the store's WAL
-// and new files, and the Go runtime.
+// and new files, listeners and the Go runtime.
 const spareFiles = 500
-
-// listenerFiles is the number of listening sockets of the addresses for WebSockets and raw TCP.
-const listenerFiles = 2 * socket.ListenersPerAddress
 
 // MaxConnections returns the highest max_connections that this process's open file limit allows.
 func MaxConnections(c config.Config) (int, error) { return connectionsBeside(otherDescriptors(c)) }
@@ -36,7 +32,7 @@ func MaxGatewayConnections(c config.Config) (int, error) {
 
 // gatewayDescriptors is like otherDescriptors, but for a gateway.
 func gatewayDescriptors(c config.Config) int {
-	return c.HTTP.MaxConns + httpapi.InternalConns + listenerFiles + spareFiles
+	return c.HTTP.MaxConns + httpapi.InternalConns + spareFiles
 }
 
 func connectionsBeside(reserved int) (int, error) {
@@ -57,7 +53,7 @@ func otherDescriptors(c config.Config) (n int) {
 	if c.Cluster.Listen != "" || c.ClusterFolders().IsMember() { // A server that becomes a cluster while running relies on spareFiles.
 		n += cluster.Descriptors
 	}
-	return n + transferDescriptors(c) + c.HTTP.MaxConns + httpapi.InternalConns + webhooks.MaxConnections + push.MaxConnections + storage.DefaultMaxOpenFiles + indexFiles + listenerFiles + spareFiles
+	return n + transferDescriptors(c) + c.HTTP.MaxConns + httpapi.InternalConns + webhooks.MaxConnections + push.MaxConnections + storage.DefaultMaxOpenFiles + indexFiles + spareFiles
 }
 
 // transferDescriptors returns how many file descriptors the file service and backups may need.
