@@ -255,7 +255,8 @@ func (b *dailyBudget) charge(j *Job, out *entity.Outcome, now time.Time) {
 			b.refused[r]++
 		}
 	}
-	if b.accounts[c.Caller.Account()] = account; len(b.accounts) > maxTrackedAccounts {
+	b.accounts[c.Caller.Account()] = account
+	if len(b.accounts) > maxTrackedAccounts {
 		b.evictSmallAccounts()
 	}
 }

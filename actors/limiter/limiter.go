@@ -72,14 +72,11 @@ func (l *Limiter) NewPool(cfg Config) *Pool {
 	return p
 }
 
-// NewTenantPool returns a pool that one tenant has to itself, such as the connections to its mail server. No Limiter
-// lists it.
-func NewTenantPool(cfg Config) *Pool { return New(oneTenant{}).NewPool(cfg) }
-
-type oneTenant struct{}
-
-func (oneTenant) Developer(entity.Tenant) uint64 { return 0 }
-func (oneTenant) Len() int                       { return 1 }
+// NewTenantPool returns a pool that one tenant has to itself, such as the connections to its mail server. It divides
+// only among accounts, and no Limiter lists it.
+func NewTenantPool(cfg Config) *Pool {
+	return &Pool{cfg: cfg, private: true, held: map[key]int64{}}
+}
 
 // Pools returns all pools, sorted by name.
 func (l *Limiter) Pools() []*Pool {

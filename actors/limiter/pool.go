@@ -27,6 +27,7 @@ type Config struct {
 type Pool struct {
 	cfg     Config
 	tenants Tenants // may be nil
+	private bool    // see NewTenantPool
 
 	mu       sync.Mutex // guards the fields below
 	used     int64
@@ -102,7 +103,7 @@ func (p *Pool) Take(party Party, units int64) (Lease, error) {
 
 // EmptyLease returns a lease of no units, which Resize can enlarge.
 func (p *Pool) EmptyLease(party Party) Lease {
-	h := holder{account: party.Account, tenant: party.Tenant, anonymous: party.Anonymous}
+	h := holder{account: party.Account, tenant: party.Tenant, anonymous: party.Anonymous, onlyTenant: p.private}
 	if p.tenants != nil && party.Tenant != 0 {
 		h.developer = p.tenants.Developer(party.Tenant)
 		h.onlyTenant = p.tenants.Len() <= 1

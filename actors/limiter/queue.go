@@ -16,7 +16,7 @@ type Queue struct {
 	calls *Pool // the calls that wait or run
 
 	mu      sync.Mutex // guards the fields below
-	workers *Pool      // not shared, so its own mutex is not used
+	workers *Pool      // guarded by mu instead of its own mutex
 	waiting []*call
 	turns   map[key]*turn // of the parties with a call that waits or runs
 	clock   uint64        // the latest turn.order
@@ -36,10 +36,15 @@ type turn struct {
 }
 
 // NewQueue returns a Queue with the given number of workers. cfg.Capacity limits the calls that wait or run.
-func (l *Limiter) NewQueue(cfg Config, workers int) *Queue {
+func (l *Limiter) NewQueue(cfg Config, workers int) *Queue { return newQueue(l.NewPool(cfg), workers) }
+
+// NewTenantQueue is like NewQueue, for workers that one tenant has to itself. See NewTenantPool.
+func NewTenantQueue(cfg Config, workers int) *Queue { return newQueue(NewTenantPool(cfg), workers) }
+
+func newQueue(calls *Pool, workers int) *Queue {
 	return &Queue{
-		calls:   l.NewPool(cfg),
-		workers: NewTenantPool(Config{Capacity: int64(workers), PerAccount: cfg.WorkersPerAccount}),
+		calls:   calls,
+		workers: NewTenantPool(Config{Capacity: int64(workers), PerAccount: calls.cfg.WorkersPerAccount}),
 		turns:   map[key]*turn{},
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"maps"
 	"math"
 	"net"
+	"net/netip"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -26,7 +27,6 @@ import (
 	"kith/internal/service/files"
 	"kith/storage"
 	"kith/storage/objects"
-	"net/netip"
 )
 
 // Prepare joins the cluster if the data directory is empty, or downloads a copy of the store if the node

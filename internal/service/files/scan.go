@@ -37,8 +37,7 @@ func (s *Service) newScanner(t *tenancy.Tenant, old *scanner) *scanner {
 	if old != nil && old.Scanner == s.Scanner(t) {
 		return old
 	}
-	var private *limiter.Limiter // Each tenant has its own scanner, so its queue is not one of the node's pools.
-	queue := private.NewQueue(limiter.Config{Capacity: maxWaitingScans}, maxScans)
+	queue := limiter.NewTenantQueue(limiter.Config{Capacity: maxWaitingScans}, maxScans)
 	return &scanner{Scanner: s.Scanner(t), tenant: t.Name, number: t.Number, queue: queue}
 }
 
