@@ -138,10 +138,12 @@ function attach(
     signal: closed.signal,
     toError: ({ code, reason, message }) =>
       new KithError(code, message || (reason || code).replaceAll('_', ' '), { reason }),
-    onCrash: (cause) =>
+    onCrash(cause) {
+      onLoaded(); // Unencrypted chats must keep working. The stored pins still protect the others.
       core.onError(
         new KithError('internal', `the encryption worker failed: ${cause}`, { reason: 'encryption_crashed' }),
-      ),
+      );
+    },
   });
   core.hooks.routeEncrypted = createRoute(core, invoke);
   core.hooks.fileEncryption = fileEncryption(kith, engineProxy(invoke));
