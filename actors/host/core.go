@@ -103,8 +103,8 @@ type Config struct {
 	// Full, if set, overrides Storage.Low in deciding when to accept only deletions.
 	Full func() bool
 	// Headroom, if set, returns the bytes that the disk can take before it is short of space. The daily write
-	// budgets shrink with it. It is called for every command, so it must be fast.
-	Headroom func() int64
+	// budgets shrink with it. It is called for every command, so it must be fast. isApp is true for a developer's app.
+	Headroom func(isApp bool) int64
 	// Resolver answers asks to external servers. If nil, all such asks fail.
 	Resolver ExternalResolver
 

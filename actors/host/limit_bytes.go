@@ -43,6 +43,8 @@ const (
 	tenantShares = 4
 	// lightUseDivisor defines light use as 1/64 of an account's budget: 256 KiB of rows by default.
 	lightUseDivisor = 64
+	// ownerReserveDivisor reserves a quarter of an account's budgets for the user, whatever their bots write.
+	ownerReserveDivisor = 4
 	// headroomShares limits a tenant's daily writes to a quarter of the disk's headroom. As the disk fills, the
 	// tenants and accounts that have written the most are therefore refused first (decision 523).
 	headroomShares = 4
@@ -130,7 +132,7 @@ func (u *BudgetUsage) Add(other BudgetUsage) {
 type dailyBudget struct {
 	mu       sync.Mutex // guards the fields below
 	policy   *policy.Policy
-	headroom func() int64 // Config.Headroom; may be nil
+	headroom func(isApp bool) int64 // Config.Headroom; may be nil
 	// capped means that light use also ends at the tenant's budget. It is set for a developer's app, whose
 	// backend can create any number of accounts.
 	capped   bool
@@ -153,9 +155,31 @@ func (r *Replica) dailyBudgetOf(t *tenancy.Tenant, b *dailyBudget) *dailyBudget 
 type accountCounters struct {
 	used     [resourceCount]int64
 	counted  [resourceCount]int64 // the part of used that is included in the tenant's total
-	light    int64                // bytes of rows written while the tenant had only its last share left
+	byBots   [resourceCount]int64 // the part of used that the account's bots have caused
+	light    int64                // bytes of rows that the user wrote while the tenant had only its last share left
+	botLight int64                // the same for the user's bots
 	messages int                  // those that count toward the tenant's message quota
 	grace    *graceCounters       // nil until the account is over budget
+}
+
+// isOwnedBot reports whether a user's bot caused the call. Anyone can keep a bot busy, so its owner keeps a reserve.
+func isOwnedBot(c *entity.Call) bool { return c.Caller.Account() != c.Caller.Number }
+
+// lightOf returns the counter of light use that pays for a call.
+func (a *accountCounters) lightOf(c *entity.Call) *int64 {
+	if isOwnedBot(c) {
+		return &a.botLight
+	}
+	return &a.light
+}
+
+// remaining returns what is left of the account's budget for a call. The last quarter is the owner's alone.
+func (a *accountCounters) remaining(r resource, c *entity.Call, budget int64) int64 {
+	left, reserve := budget-a.used[r], budget/ownerReserveDivisor
+	if isOwnedBot(c) {
+		return left - reserve
+	}
+	return max(left, reserve-(a.used[r]-a.byBots[r])) // Accepted work of the bots can exceed their part.
 }
 
 // isBudgeted reports whether a device, a bot or a server key caused the call, through any method. Work that the
@@ -240,7 +264,10 @@ func (b *dailyBudget) charge(j *Job, out *entity.Outcome, now time.Time) {
 	for r := range resourceCount {
 		limit, tenant := b.limits(r)
 		if r == resourceWrites && tenant > 0 && b.total[r] >= tenant-tenant/tenantShares {
-			account.light += bytes[r]
+			*account.lightOf(c) += bytes[r]
+		}
+		if isOwnedBot(c) {
+			account.byBots[r] += bytes[r]
 		}
 		counted := bytes[r]
 		if r == resourceUploads {
@@ -305,31 +332,32 @@ func (b *dailyBudget) remaining(r resource, c *entity.Call, a accountCounters) (
 		all := tenant - b.total[r]
 		light := min(all, account/lightUseDivisor-a.used[r])
 		if r == resourceWrites {
-			light = b.lightWrites(a, all)
+			light = b.lightWrites(*a.lightOf(c), all)
 		}
 		left, err = max(all-tenant/tenantShares, light), resources[r].tenantErr
 	}
-	if own := account - a.used[r]; account > 0 && own <= max(left, 0) && !c.Caller.IsApp() {
+	if own := a.remaining(r, c, account); account > 0 && own <= max(left, 0) && !c.Caller.IsApp() {
 		return own, resources[r].accountErr
 	}
 	return left, err
 }
 
 // lightWrites returns the bytes that an account may still write whatever other accounts have written, so that no
-// number of them can stop its messages. all is the rest of the tenant's budget. b.mu must be held.
-func (b *dailyBudget) lightWrites(a accountCounters, all int64) int64 {
+// number of them can stop its messages. used is its light use so far, and all is the rest of the tenant's budget.
+// b.mu must be held.
+func (b *dailyBudget) lightWrites(used, all int64) int64 {
 	account, _ := b.configuredLimits(resourceWrites)
 	if b.capped {
-		return min(all, account/lightUseDivisor-a.light)
+		return min(all, account/lightUseDivisor-used)
 	}
-	return account/lightUseDivisor - a.light
+	return account/lightUseDivisor - used
 }
 
 // limits returns the effective budgets in bytes; 0 means no limit. b.mu must be held.
 func (b *dailyBudget) limits(r resource) (account, tenant int64) {
 	account, tenant = b.configuredLimits(r)
 	if r == resourceWrites && tenant > minTenantBytes && b.headroom != nil {
-		tenant = min(tenant, max(b.headroom()/headroomShares, minTenantBytes))
+		tenant = min(tenant, max(b.headroom(b.capped)/headroomShares, minTenantBytes))
 		account = min(account, tenant/tenantShares)
 	}
 	return account, tenant

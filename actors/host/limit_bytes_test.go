@@ -112,7 +112,7 @@ type budgetFixture struct {
 	stored int64
 }
 
-func newBudgetFixture(developer uint64, headroom func() int64) *budgetFixture {
+func newBudgetFixture(developer uint64, headroom func(bool) int64) *budgetFixture {
 	p, _ := policy.Profile("chatters")
 	r := &Replica{Config: Config{Headroom: headroom}}
 	return &budgetFixture{dailyBudget: r.dailyBudgetOf(&tenancy.Tenant{Policy: &p, Developer: developer}, nil)}
@@ -188,7 +188,7 @@ func TestDailyBudget_BoundsExemptMethods(t *testing.T) {
 func TestDailyBudget_AppsCannotFillDisk(t *testing.T) {
 	const disk = 2 << 30
 	var apps []*budgetFixture
-	headroom := func() int64 {
+	headroom := func(bool) int64 {
 		free := int64(disk)
 		for _, app := range apps {
 			free -= app.stored
@@ -202,14 +202,14 @@ func TestDailyBudget_AppsCannotFillDisk(t *testing.T) {
 			app.flood(ordinaryMethod, fmt.Sprint("u", i), "phone")
 		}
 	}
-	if headroom() < disk/4 {
-		t.Errorf("five apps left %d bytes of headroom, want at least a quarter", headroom())
+	if headroom(true) < disk/4 {
+		t.Errorf("five apps left %d bytes of headroom, want at least a quarter", headroom(true))
 	}
 	if got := newBudgetFixture(2, headroom).flood(ordinaryMethod, "ann", "phone"); got != 16<<20 {
 		t.Errorf("a user of another app could write %d bytes, want 16 MiB", got)
 	}
 
-	app, report := newBudgetFixture(1, func() int64 { return 0 }), &entity.Method{BudgetExempt: true}
+	app, report := newBudgetFixture(1, func(bool) int64 { return 0 }), &entity.Method{BudgetExempt: true}
 	for i := range 5000 {
 		app.flood(report, fmt.Sprint("u", i), "phone")
 	}

@@ -24,7 +24,11 @@ func exceedsMessageShare(c *entity.Call, sent int, p *policy.Policy) bool {
 		return false
 	}
 	quota := tenancy.MessagesPerDay.Of(p)
-	return quota > 0 && sent >= quota/tenantShares
+	share := quota / tenantShares
+	if isOwnedBot(c) {
+		share -= share / ownerReserveDivisor
+	}
+	return quota > 0 && sent >= share
 }
 
 // account charges a job's outcome to the daily budgets and quotas, and tells a refused caller when they reset.

@@ -254,13 +254,18 @@ func (n *Node) openHost(clockRight bool) error {
 }
 
 // headroom implements host.Config.Headroom. It keeps half of storage.min_free_bytes for light use. That puts the
-// limit between the free space at which uploads stop, and the one at which messages do.
-func (n *Node) headroom() int64 {
+// limit between the free space at which uploads stop, and the one at which messages do. Apps stop earlier, so that their rows
+// cannot stop other tenants' uploads.
+func (n *Node) headroom(isApp bool) int64 {
 	free := n.DB.FreeBytes()
 	if free == 0 && !n.DB.Low() { // The file system does not report its free space.
 		return math.MaxInt64
 	}
-	return int64(min(free, math.MaxInt64)) - n.Config.Storage.MinFreeBytes*3/2
+	reserved := n.Config.Storage.MinFreeBytes * 3 / 2
+	if isApp {
+		reserved *= 2
+	}
+	return int64(min(free, math.MaxInt64)) - reserved
 }
 
 // commitDelay is too short to notice in a read receipt or a typing indicator. See host.Config.CommitDelay.

@@ -212,7 +212,7 @@ func TestApps_PasswordFloodIsRejectedAtOnce(t *testing.T) {
 	const setPassword = `{"user_id":"user%d","password":"secret","create":true}`
 	var flood sync.WaitGroup
 	var rejected atomic.Int32
-	for i := range 40 * max(1, runtime.GOMAXPROCS(0)/4) {
+	for i := range 80 * max(1, runtime.GOMAXPROCS(0)/4) {
 		flood.Go(func() {
 			reply := apps[i%2].try("Users.SetPassword", setPassword, i)
 			if reply.StatusCode == http.StatusTooManyRequests && reply.Header.Get("Retry-After") != "" {

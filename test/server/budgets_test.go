@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 	"time"
+	"encoding/json"
 
 	"kith/actors/pb"
 	"kith/internal/server/servertest"
@@ -82,14 +83,19 @@ func TestBudget_BotsSpendTheirOwners(t *testing.T) {
 		return b.tryCall("setMyCommands", `{"language_code":%q,"commands":[%s]}`, language, strings.Join(commands, ","))
 	}
 	first, second := newBot("first_bot"), newBot("second_bot")
-	for _, language := range []string{"aa", "ab", "ac"} { // 103 KB each.
+	for _, language := range []string{"aa", "ab"} { // 103 KB each.
 		setCommands(first, language).Want(t, 200, "")
 	}
 	wantOverBudget(t, "the first bot", setCommands(first, "ad"))
 	eve.call("Bots.Delete", `{"bot_id":"bot~first_bot"}`)
 	wantOverBudget(t, "the second bot", setCommands(second, "aa"))
-	wantOverBudget(t, "a new bot", eve.tryCall("BotTokens.CreateBot", `{"username":"third_bot"}`))
+	wantOverBudget(t, "a new bot", setCommands(newBot("third_bot"), "aa"))
 	s.SendText(t, "ann", direct, "hello")
+
+	// Anyone can keep a bot busy, so the owner has a quarter of the budget left.
+	saved := json.Number(eve.call("SavedMessages.Open", "{}").Field("conversation_id"))
+	s.SendText(t, "eve", saved, "my own message")
+	sendUntilRefused(t, eve, saved.String(), 4)
 
 	before := s.metric(t, "kith_budget_used_bytes", "writes")
 	s.erase(t, "eve")

@@ -36,8 +36,9 @@ var passwordSignUp = policy.NewBool("password_sign_up", false, policy.Setting[bo
 const (
 	// minPasswordLength and maxPasswordLength are in characters.
 	minPasswordLength, maxPasswordLength = 8, 256
-	// maxHashesPerCore limits the passwords waiting to be hashed. A full queue drains within requestTimeout.
-	maxHashesPerCore = 80
+	// maxHashesPerCore limits the passwords waiting to be hashed. It lets an app's backend send 25 at once. A long queue
+	// does not delay other parties, because they take turns.
+	maxHashesPerCore = 320
 	// maxRangeBytes limits a response from the breached password service. A typical response is 80 KB.
 	maxRangeBytes = 1 << 20
 )
