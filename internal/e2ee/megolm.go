@@ -70,8 +70,8 @@ type outboundSession struct {
 type sentMessage struct {
 	opening
 	quiet   bool
-	request *pb.SendRequest // set while its outcome is unknown, because a retry must be identical
-	users   []string        // the roster that it was encrypted for
+	request *pb.SendRequest       // set while its outcome is unknown, because a retry must be identical
+	readers map[string]id.Ed25519 // the master keys that it was encrypted for, by user
 	at      time.Time
 }
 
@@ -215,7 +215,10 @@ func (c *Conversation) encrypt(m *sentMessage) error {
 	message := megolmMessage{megolmAlgorithm, string(ciphertext), c.outbound.ID().String(), c.device.curveKey(), c.device.Address()}
 	encrypted := &pb.Encrypted{Ciphertext: string(encodeJSON(message)), Roster: c.roster.Version, Commitment: m.commitment(), Quiet: m.quiet}
 	m.request = &pb.SendRequest{ConversationId: c.id, RequestId: rand.Text(), Content: &pb.Content{Type: &pb.Content_Encrypted{Encrypted: encrypted}}}
-	m.users = c.roster.UserIds
+	m.readers = map[string]id.Ed25519{}
+	for _, user := range c.roster.UserIds {
+		m.readers[user] = c.device.users[user].pinned.master
+	}
 	return nil
 }
 

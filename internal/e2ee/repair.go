@@ -64,6 +64,7 @@ func (d *Device) receiveRepairRequest(sender peerDevice, request repairRequest) 
 	}
 }
 
+// answerRepairs resends each requested message if it was encrypted for the requester's identity.
 func (c *Conversation) answerRepairs(ctx context.Context) error {
 	now := c.device.cfg.Now()
 	maps.DeleteFunc(c.sent, func(_ uint64, m *sentMessage) bool { return now.Sub(m.at) >= repairWindow })
@@ -72,9 +73,10 @@ func (c *Conversation) answerRepairs(ctx context.Context) error {
 			return err
 		}
 		listed := slices.Contains(c.device.users[requester.user].devices, requester) // It may have been signed out.
+		isMember := slices.Contains(c.members, requester.user)
 		var events []outgoing
 		for _, seq := range slices.Compact(slices.Sorted(slices.Values(seqs))) {
-			if m := c.sent[seq]; listed && m != nil && slices.Contains(m.users, requester.user) {
+			if m := c.sent[seq]; listed && isMember && m != nil && m.readers[requester.user] == requester.master {
 				events = append(events, outgoing{to: requester, eventType: "kith.resend", content: resend{c.id, seq, m.opening}})
 			}
 		}

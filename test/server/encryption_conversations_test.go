@@ -116,7 +116,14 @@ func TestEncryption_ReplacedIdentityNeedsApproval(t *testing.T) {
 	}
 	ann.AcceptIdentity("bob")
 	bob.ahead = time.Hour
-	syncUntil(t, "bob has all messages", hasTexts(bob.Conversation(group), "before", "it is me", "after"), bob, ann)
+	syncUntil(t, "bob has the message that waited", func() bool { return slices.Contains(textsOf(bob.Conversation(group)), "after") }, bob, ann)
+	bob.ahead = 24 * time.Hour // It repeats its repair request.
+	bob.sync()
+	ann.sync()
+	bob.sync()
+	if got := textsOf(bob.Conversation(group)); !slices.Equal(got, []string{"it is me", "after"}) {
+		t.Errorf("bob has %q, want no message that was encrypted for his former identity", got)
+	}
 }
 
 func TestEncryption_RejectsReplayAndForgery(t *testing.T) {

@@ -5,7 +5,7 @@ import { post, type HttpOptions } from './http.ts';
 import { serialQueue, withLock } from './lock.ts';
 import type { Method, Reply, Request } from './methods.ts';
 import type { Storage } from './storage.ts';
-import { randomId, type Auth } from './token.ts';
+import { isSameSession, parseToken, randomId, type Auth, type Session } from './token.ts';
 import type { Installation, RefreshRequest, Tokens } from './types.ts';
 
 /** RefreshStore persists a single-use refresh token. */
@@ -28,6 +28,17 @@ export const rotateToken = (url: string, store: RefreshStore, options?: HttpOpti
     await store.save(tokens!);
     return tokens!.access_token!;
   });
+
+/**
+ * requireSameSession throws `session_mismatch` if a new token names another user, tenant or device. Encryption keys
+ * and verified contacts are stored under those claims, so a server could otherwise make a device forget them.
+ */
+export function requireSameSession(current: Session | undefined, next: Session | undefined) {
+  if (!isSameSession(current, next))
+    throw new KithError('unauthorized', 'the new token belongs to another user or device', {
+      reason: 'session_mismatch',
+    });
+}
 
 /** AuthOptions configure KithAuth. */
 export interface AuthOptions {
@@ -125,8 +136,13 @@ export class KithAuth implements Auth {
       const installation = { ...this.#options.installation, secret };
       return { installation, refresh_token: tokens.refresh_token, request_id: refreshId };
     };
+    const save = async (tokens: Tokens) => {
+      const current = (await this.#read()).tokens;
+      requireSameSession(parseToken(current?.access_token ?? ''), parseToken(tokens.access_token ?? ''));
+      await this.#saveTokens(tokens);
+    };
     try {
-      return await rotateToken(this.#options.url, { lock, load, save: (t) => this.#saveTokens(t) }, this.#options);
+      return await rotateToken(this.#options.url, { lock, load, save }, this.#options);
     } catch (error) {
       if ((error as KithError).code === 'unauthorized') await this.#saveTokens(undefined);
       throw error;

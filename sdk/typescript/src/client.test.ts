@@ -1,9 +1,10 @@
 // Tests of races and resources that the conformance suite cannot control. They use a fake server and fake timers.
 
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { KithAuth } from './auth.ts';
 import { KithClient, KithError, memoryStorage, type ClientOptions } from './index.ts';
 
-const tokenOf = (sub: string) => `header.${btoa(JSON.stringify({ sub }))}.signature`;
+const tokenOf = (sub: string, claims = {}) => `header.${btoa(JSON.stringify({ sub, ...claims }))}.signature`;
 const message = (seq: number, text: string, by = 'bob') => ({
   type: 'MessageSent',
   seq,
@@ -142,6 +143,26 @@ test('a client that opened offline stops if its token belongs to another user', 
   await vi.advanceTimersByTimeAsync(20_000);
   expect([kith.status.value, kith.chats.value, kith.outbox.items.value]).toEqual(['signed_out', [], []]);
   expect(JSON.stringify([...(await storage.read(''))])).toContain('unsent');
+});
+
+const otherTokens = [tokenOf('eve'), tokenOf('ann', { tenant: 'other' }), tokenOf('ann', { device: 'other' })];
+
+test.each(otherTokens)('a client stops if a new token names another user, tenant or device: %#', async (token) => {
+  const { kith } = await open({ getToken: async () => token, onError() {} });
+  await expect(kith.getToken(true)).rejects.toMatchObject({ code: 'unauthorized' });
+  expect(kith.status.value).toBe('signed_out');
+});
+
+test.each(otherTokens)('KithAuth stores no refreshed token for another user, tenant or device: %#', async (token) => {
+  let access_token = tokenOf('ann');
+  const fetch = async () => Response.json({ tokens: { access_token } });
+  const auth = new KithAuth({ url: 'http://kith.test', storage: memoryStorage(), fetch });
+  await auth.signInWithPassword('ann', 'password');
+  access_token = tokenOf('ann', { exp: 2 });
+  expect(await auth.getToken(true)).toBe(access_token);
+  access_token = token;
+  await expect(auth.getToken(true)).rejects.toMatchObject({ code: 'unauthorized', reason: 'session_mismatch' });
+  await expect(auth.getToken(false)).rejects.toMatchObject({ code: 'unauthorized' });
 });
 
 test('calls and the outbox use HTTP for the methods that need it', async () => {

@@ -21,7 +21,7 @@ import { joinTabs } from './tabs.ts';
 import { withText } from './text.ts';
 import { createTimelines, type Timeline } from './timeline.ts';
 import { retryDelay, withTimeout, type Backoff } from './timers.ts';
-import { parseToken, type Auth } from './token.ts';
+import { isSameSession, parseToken, type Auth } from './token.ts';
 import type { Content, FilePlace, PushAddress } from './types.ts';
 import { UserStorage, type Owner } from './user-storage.ts';
 
@@ -446,8 +446,10 @@ export class KithClient {
     // A captive portal can answer getToken with its own page, so that case is retried.
     if (!session)
       throw new KithError(token === this.options.token ? 'unauthorized' : 'offline', 'the token is not a JWT');
-    if (this.#owner && (session.user !== this.#owner.user || session.tenant !== this.#owner.tenant)) {
-      const error = new KithError('unauthorized', 'the token belongs to another user; open a new client');
+    if (this.#owner && !isSameSession(this.#owner, session)) {
+      const error = new KithError('unauthorized', 'the token belongs to another user or device; open a new client', {
+        reason: 'session_mismatch',
+      });
       this.#endSession(error);
       void this.#storage.remember(session);
       this.#stop().then(() => this.#clearMemory(), this.#report);

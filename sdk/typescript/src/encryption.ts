@@ -40,6 +40,11 @@ export interface EncryptionOptions {
   name?: string;
   /** Starts a worker that runs `@kith/sdk/encryption/worker`. Set it if your bundler does not handle workers. */
   worker?(): Worker;
+  /**
+   * Starts without keys, history and verified contacts if the user's keys are stored under another device or tenant
+   * than the token names. By default, `KithClient.open` then fails with `device_changed`. Ask the user first.
+   */
+  allowNewDevice?: boolean;
 }
 
 /** Encryption is a plugin for one client at a time. Its methods reject with a KithError. */
@@ -97,7 +102,8 @@ export function createEncryption(options: EncryptionOptions = {}): Encryption {
     if (!attached) throw new KithError('offline', 'the plugin has no open client');
     return attached;
   }
-  const plugin: Plugin = (kith) => {
+  const plugin: Plugin = async (kith) => {
+    if (!options.allowNewDevice) await requireSameDevice(kith, options);
     if (attached) throw new KithError('invalid', 'another client uses this plugin');
     const { invoke, ...handle } = attach(kith, state, options, () => (attached = undefined));
     attached = { kith, invoke };
@@ -113,6 +119,27 @@ export function createEncryption(options: EncryptionOptions = {}): Encryption {
   );
 }
 
+/** storeNames returns the name of a device's key database, and the prefix of all of its user's. */
+function storeNames({ tenant, userId, deviceId }: KithClient, options: EncryptionOptions) {
+  const prefix = [options.name ?? 'kith', tenant, userId, 'encryption', ''].map(encodeURIComponent).join('/');
+  return { prefix, name: prefix + encodeURIComponent(deviceId) };
+}
+
+/** requireSameDevice keeps a token from replacing the user's key database with an empty one, which trusts any key. */
+async function requireSameDevice(kith: KithClient, options: EncryptionOptions) {
+  const { name } = storeNames(kith, options);
+  const databases = (await indexedDB.databases?.().catch(() => [])) ?? [];
+  const stored = databases.map((database) => database.name ?? '');
+  const userOf = (database: string) => {
+    const [app, , user, kind] = database.split('/');
+    return [app, user, kind].join('/');
+  };
+  if (!stored.includes(name) && stored.map(userOf).includes(userOf(name)))
+    throw new KithError('unauthorized', 'the encryption keys are stored under another device or tenant', {
+      reason: 'device_changed',
+    });
+}
+
 function attach(
   kith: KithClient,
   state: State,
@@ -120,8 +147,7 @@ function attach(
   onClose: () => void,
 ): PluginHandle & { invoke: Invoke } {
   const { core } = kith;
-  const prefix = [options.name ?? 'kith', kith.tenant, kith.userId, 'encryption', ''].map(encodeURIComponent).join('/');
-  const name = prefix + encodeURIComponent(kith.deviceId);
+  const { prefix, name } = storeNames(kith, options);
   const closed = new AbortController();
   core.hooks.onEncryptedEvent = core.hooks.onMissedEvents = undefined; // Only the tab with the worker sets them.
   let resolveLoading: () => void;

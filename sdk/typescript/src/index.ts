@@ -2,7 +2,7 @@ export { effect } from '@preact/signals-core';
 export { KithError, fromProblem, type Problem } from './errors.ts';
 export type { Hooks } from './hooks.ts';
 export { memoryStorage, type Storage } from './storage.ts';
-export { parseToken, randomId, type Auth, type Session } from './token.ts';
+export { isSameSession, parseToken, randomId, type Auth, type Session } from './token.ts';
 export type { Call, Method, Reply, Request } from './methods.ts';
 export { textOf } from './text.ts';
 export { displayName, type Chat } from './chat.ts';

@@ -29,6 +29,10 @@ export function parseToken(token: string): Session | undefined {
   }
 }
 
+/** isSameSession reports whether two tokens name the same user, tenant and device. */
+export const isSameSession = (a?: Omit<Session, 'token'>, b?: Omit<Session, 'token'>) =>
+  a?.user === b?.user && a?.tenant === b?.tenant && a?.device === b?.device;
+
 /** randomId returns 128 random bits in hex. Unlike crypto.randomUUID, it also works on plain HTTP. */
 export const randomId = () =>
   Array.from(crypto.getRandomValues(new Uint8Array(16)), (b) => b.toString(16).padStart(2, '0')).join('');

@@ -293,6 +293,64 @@ test('an impostor cannot read on after the real identity has returned', async ()
   assert.notEqual(await sessionId(), shared);
 });
 
+test('if the server answers Groups.Create with an older group, its members are shown again', async () => {
+  const reply = { conversation_id: chats.group };
+  ann.onRequest = (method, request) => (method === 'Groups.Create' ? { reply } : onRequest(method, request));
+  await createGroup('Board');
+  await createGroup('Board'); // A retry adds no second notice.
+  ann.onRequest = onRequest;
+  await ann.settle();
+  const { newMembers, notices } = stateOf(chats.group);
+  assert.deepEqual(newMembers, ['bob']);
+  assert.deepEqual(notices.at(-1).added, ['bob']);
+  assert.notDeepEqual(notices.at(-2)?.added, ['bob']);
+});
+
+test('a client does not leave its keys behind for a token with another device or tenant', async () => {
+  const laptop = start('cat', 'laptop');
+  await (await laptop.open()).is('locked');
+  await laptop.kith.close();
+  const tokenOf = (claims) => `header.${btoa(JSON.stringify({ sub: 'cat', ...claims }))}.signature`;
+  for (const token of [tokenOf({ tenant: 'other', device: 'laptop' }), server.token('cat', 'other')]) {
+    laptop.token = token;
+    await assert.rejects(laptop.open(), { code: 'unauthorized', reason: 'device_changed' });
+  }
+  await (await laptop.open({ allowNewDevice: true })).is('locked');
+  await laptop.kith.close();
+});
+
+test('a repair resends a message only to the identity that it was encrypted for', async () => {
+  const [dan, fay] = await Promise.all(['dan', 'fay'].map((user) => ready(start(user))));
+  const conversation_id = await dan.kith.openDirect('fay');
+  await fay.kith.openDirect('dan');
+  const write = (text) =>
+    dan.kith.call('Messages.Send', { request_id: text, conversation_id, content: { text: { text } } });
+  const read = async (client) =>
+    (await client.kith.call('Messages.History', { conversation_id })).events?.flatMap(
+      ({ body }) => body.content?.text?.text ?? [],
+    ) ?? [];
+  await until('sent', () => outcome(write('old')));
+  await until('old', async () => (await read(fay)).join());
+  await fay.kith.close();
+
+  const thief = start('fay', 'thief');
+  thief.onMessage = (value, _type, call) => call?.method === 'Encryption.Roster' && delete value.since;
+  await (await thief.open()).is('locked');
+  await thief.encryption.resetIdentity();
+  await dan.encryption.safety('fay');
+  await dan.encryption.acceptIdentity('fay');
+  await until(true, () => thief.sent.some((data) => data.includes('Encryption.Ack')));
+  dan.onRequest = (method) => (method === 'Mailbox.Send' ? { reply: {} } : undefined); // Loses the key.
+  await write('new');
+  dan.onRequest = () => undefined;
+  await until(true, async () => (await read(thief)).includes('new'));
+  const asked = thief.sent.length;
+  await until(true, () => thief.sent.slice(asked).some((data) => data.includes('Mailbox.Send')));
+  for (const client of [thief, dan, thief]) await client.settle();
+  assert.deepEqual(await read(thief), ['new']);
+  await Promise.all([dan.kith.close(), thief.kith.close()]);
+});
+
 test('only a member gets the keys of a call', async () => {
   const channel = new BroadcastChannel('kith/demo/ann/encryption/kith');
   const callDevice = (chat, user) =>

@@ -95,11 +95,11 @@ export class FilteredClient {
   }
 
   /** open starts a client with an empty cache and outbox. The engine keeps its database from an earlier start. */
-  async open() {
+  async open(options) {
     const { outDir } = this.sdk;
     const { KithClient } = await import(join(outDir, 'index.mjs'));
     const { createEncryption } = await import(join(outDir, 'encryption.mjs'));
-    this.encryption = createEncryption({ name: this.name, worker: () => startWorker(outDir) });
+    this.encryption = createEncryption({ name: this.name, worker: () => startWorker(outDir), ...options });
     this.kith = await KithClient.open({
       url: `http://127.0.0.1:${this.server.port}`,
       token: this.token,

@@ -1,6 +1,7 @@
 // Starts or cancels account recovery from a signed-in device. Both require proof of the anchor credential.
 
-import { installation, httpCall, acceptTokens } from '../api/http.ts';
+import { installation, httpCall, acceptTokens, canRefreshToken } from '../api/http.ts';
+import { session } from '../api/session.ts';
 import { KithError } from '../api/socket.ts';
 import type { CredentialItem, FinishSignInRequest, Proof, SecondFactor, ReclaimItem } from '@kith/sdk/types';
 import { closeSheet } from '../ui/sheet.tsx';
@@ -40,7 +41,7 @@ export async function reclaimWith(request: FinishSignInRequest): Promise<void> {
   }).catch(localizeReclaimError);
   if (second_factor) return askSecond(second_factor);
   if (!tokens) throw new KithError('invalid', strings.dormantSays);
-  acceptTokens(tokens);
+  acceptTokens(tokens, canRefreshToken() ? session() : undefined); // A sign-in link names another device.
   return showReclaimStatus();
 }
 

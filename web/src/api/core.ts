@@ -56,7 +56,7 @@ async function getToken(): Promise<string> {
     ? end(codeExpired)
     : refreshToken().catch((no: KithError) => {
         if (no.code !== 'unauthorized') throw no;
-        return end(codeSignedOut);
+        return end(no.reason === 'session_mismatch' ? codeExpired : codeSignedOut); // A mismatch erases no keys.
       });
 }
 

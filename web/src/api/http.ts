@@ -2,11 +2,11 @@
 // WebSocket.
 
 import type { Auth } from '@kith/sdk';
-import { rotateToken } from '@kith/sdk/auth';
+import { requireSameSession, rotateToken } from '@kith/sdk/auth';
 import { post, withToken } from '@kith/sdk/http';
 import { core } from './core.ts';
 import { deviceInfo, toApiError, KithError, type Method, type Reply, type Request } from './socket.ts';
-import { inPortal, saveSession, randomId, session, type Session } from './session.ts';
+import { findSession, inPortal, saveSession, randomId, session, type Session } from './session.ts';
 import type { Installation, Tokens } from '@kith/sdk/types';
 
 /** throwTranslated rethrows an error from the SDK in the user's language. */
@@ -73,7 +73,9 @@ const next = (who = session()) => `kith-refresh ${who?.user} ${who?.device}`;
 /** canRefreshToken reports whether the session has a refresh token. Sessions from sign-in links do not. */
 export const canRefreshToken = () => Boolean(sharedStorage[next()]);
 
-export function acceptTokens(tokens: Tokens): Session {
+/** acceptTokens saves a session. If the tokens renew `current`, they must name its user, tenant and device. */
+export function acceptTokens(tokens: Tokens, current?: Session): Session {
+  if (current) requireSameSession(current, findSession(tokens.access_token ?? ''));
   const who = saveSession(tokens.access_token!)!;
   sharedStorage[next(who)] = randomId();
   return who;
@@ -93,7 +95,7 @@ export function refreshToken(who = session()): Promise<string> {
     async save(tokens) {
       await dropId(name);
       if (signedIn && !sharedStorage[name]) throw new KithError('unauthorized', ''); // The user signed out during the refresh.
-      acceptTokens(tokens);
+      acceptTokens(tokens, who);
     },
   }).catch(throwTranslated);
 }

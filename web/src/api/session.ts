@@ -1,7 +1,7 @@
 // Stores the signed-in session. Sessions are per tab, so tabs can use different accounts. A new tab starts
 // with the most recent session.
 
-import { parseToken, randomId, type Session } from '@kith/sdk';
+import { isSameSession, parseToken, randomId, type Session } from '@kith/sdk';
 
 export { randomId, type Session };
 
@@ -18,13 +18,13 @@ export function consumeSignInLink(back = ''): Session | undefined {
   const token = new URLSearchParams(location.hash.slice(1)).get('token');
   if (!token) return undefined;
   history.replaceState(null, '', location.pathname + back);
-  return within(token);
+  return findSession(token);
 }
 
 /** replacesSession reports whether `next` has a different user, tenant or device than the current session. */
 export function replacesSession(next: Session): boolean {
   const now = session();
-  return Boolean(now && (now.user !== next.user || now.tenant !== next.tenant || now.device !== next.device));
+  return Boolean(now) && !isSameSession(now, next);
 }
 
 /**
@@ -65,7 +65,7 @@ function lastSession() {
  * token.
  */
 export function saveSession(text: string): Session | undefined {
-  const next = within(text);
+  const next = findSession(text);
   if (next) put(next.token);
   return next;
 }
@@ -122,5 +122,5 @@ function stored(): string {
   }
 }
 
-/** within parses the JWT at the end of `text`. */
-const within = (text: string) => parseToken(/[\w-]+\.[\w-]+\.[\w-]+$/.exec(text.trim())?.[0] ?? '');
+/** findSession parses the JWT at the end of `text`. */
+export const findSession = (text: string) => parseToken(/[\w-]+\.[\w-]+\.[\w-]+$/.exec(text.trim())?.[0] ?? '');

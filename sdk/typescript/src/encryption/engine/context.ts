@@ -4,6 +4,7 @@ import type { DialogSettings, Draft, Event, Methods, Prekey, RosterResponse, Set
 import type { Device, DeviceState, MemberNotice, SendBlock } from './api.ts';
 import type { Jobs } from './jobs.ts';
 import type { Olm } from './olm.ts';
+import { publicKeyOf } from './payload.ts';
 import { keyOf, type Store } from './store.ts';
 
 export type Method = keyof Methods;
@@ -162,6 +163,11 @@ export class Context {
     this.chats.delete(chat.id);
     this.store.delete(keyOf('chat', chat.id));
     this.changes.chats.add(chat.id);
+  }
+
+  /** masterKeyOf returns a user's pinned master key, or that of this device's own identity. */
+  masterKeyOf(user: string): string | undefined {
+    return user === this.me ? publicKeyOf(this.account?.identity.master_key) : this.peers.get(user)?.masterKey;
   }
 
   savePeer(peer: Peer) {

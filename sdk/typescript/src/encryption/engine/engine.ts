@@ -23,7 +23,7 @@ import { expire, fileKey, registerFile, scheduleFileDeletion } from './history.t
 import { day, Jobs } from './jobs.ts';
 import { readMailbox, scheduleMailbox } from './mailbox.ts';
 import { callGroup, type GroupRequest } from './groups.ts';
-import { scheduleRoster } from './members.ts';
+import { repeatNotice, scheduleRoster } from './members.ts';
 import { answer, readyOlm } from './methods.ts';
 import { publicKeyOf } from './payload.ts';
 import { allowUnencrypted, directsKey, expectChat } from './pins.ts';
@@ -246,10 +246,14 @@ export class Engine implements EngineApi {
     });
   }
 
-  /** verifyCreated records a conversation that the user has asked for. It fails if the server has returned another. */
+  /**
+   * verifyCreated records a conversation that the user has asked for. It fails if that has another peer. A known
+   * group may be an older one or the result of a retry, so all of its members are reported as new.
+   */
   verifyCreated(id: number, peer?: string) {
     return this.#run((ctx) => {
       if (!expectChat(ctx, { id, peer })) throw new EngineError('denied', 'chat_mismatch');
+      if (!peer) repeatNotice(ctx, ctx.chats.get(id)!);
     });
   }
 

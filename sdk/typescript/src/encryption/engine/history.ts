@@ -9,6 +9,9 @@ import { day } from './jobs.ts';
 import { parsePayload, type PayloadOf } from './payload.ts';
 import { keyOf, type Range } from './store.ts';
 
+/** Reader is an identity that a message was encrypted for. */
+export type Reader = [user: string, masterKey: string];
+
 /** Row is a message, an edit or a reaction. */
 export interface Row {
   seq: number;
@@ -24,8 +27,8 @@ export interface Row {
   id?: string;
   payload?: string;
   key?: string;
-  /** If this device sent the row: the users who may ask for a repair, or its `n` in a secret chat. */
-  users?: string[];
+  /** If this device sent the row: the identities that may ask for a repair, or its `n` in a secret chat. */
+  readers?: Reader[];
   n?: number;
   content?: Content;
   reply_to?: string;

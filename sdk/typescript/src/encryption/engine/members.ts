@@ -47,6 +47,14 @@ export function forgetMember(ctx: Context, chat: Chat, user: string) {
   setMembers(ctx, chat, others);
 }
 
+/** repeatNotice reports the members that the user has already acknowledged as new again. */
+export function repeatNotice(ctx: Context, chat: Chat) {
+  const acknowledged = (chat.users ?? []).filter((user) => user !== ctx.me && !chat.newMembers?.includes(user));
+  if (!acknowledged.length) return;
+  addNotice(ctx, chat, acknowledged, []);
+  ctx.saveChat(chat);
+}
+
 function setMembers(ctx: Context, chat: Chat, users: string[]) {
   const before = (chat.notices && chat.users) || [ctx.me]; // Version 1.0 stored users without notices.
   const added = users.filter((user) => !before.includes(user));

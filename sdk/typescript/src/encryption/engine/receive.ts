@@ -220,7 +220,13 @@ export async function acceptPlaintext(
   if (!(isChange && row.hidden) && !(payload?.type === 'message' && !row.hidden))
     return saveRow(ctx, chat, { ...row, status: 'invalid' }, isNew);
   const sentKey = keyOf('sent', chat.id, payload.id);
-  const sent = row.by === ctx.me ? await ctx.store.get<{ users: string[] }>(sentKey) : undefined;
+  const sent = row.by === ctx.me ? await ctx.store.get<Pick<Row, 'readers'>>(sentKey) : undefined;
   if (sent) ctx.store.delete(sentKey);
-  await addPayload(ctx, chat, { ...row, payload: plain.payload, key: plain.key, users: sent?.users }, payload, isNew);
+  await addPayload(
+    ctx,
+    chat,
+    { ...row, payload: plain.payload, key: plain.key, readers: sent?.readers },
+    payload,
+    isNew,
+  );
 }

@@ -3,7 +3,7 @@
 import type { Chat, Context, Device } from './context.ts';
 import { commit } from './crypto.ts';
 import { ignoreRefusal } from './errors.ts';
-import { getRow } from './history.ts';
+import { getRow, type Reader } from './history.ts';
 import { backoff, day, hour, second } from './jobs.ts';
 import type { Olm, Outgoing } from './olm.ts';
 import { maxTargets, type OlmContent } from './payload.ts';
@@ -48,20 +48,25 @@ async function ask(olm: Olm, chat: Chat, author: string, list: Waiting[]) {
   await olm.send(events, chat.id);
 }
 
-/** answerRepair resends the messages that this device encrypted for the requester's user. */
+/**
+ * answerRepair resends the messages that this device encrypted for the requester's identity, if its user is still
+ * a member. Rows of earlier versions have no `readers`, so they are never resent.
+ */
 export function answerRepair(ctx: Context, to: Device, { conversation_id, seqs }: OlmContent<'kith.repair'>) {
   const chat = ctx.chats.get(conversation_id);
   if (!chat) return;
   ctx.schedule(`resend ${chat.id} ${to.address} ${seqs[0]}`, async (olm) => {
+    if (!chat.users?.includes(to.user)) return;
+    await olm.fetchKeys([to.user]); // The device may have been removed since it asked, or the identity replaced.
+    const isRequester = ([user, masterKey]: Reader) => user === to.user && masterKey === ctx.masterKeyOf(user);
     const events: Outgoing[] = [];
     for (const seq of new Set(seqs)) {
-      const { users, payload, key, at = 0 } = (await getRow(ctx, chat, seq)) ?? {};
-      if (payload && users?.includes(to.user) && Date.now() - at < repairWindow)
+      const { readers, payload, key, at = 0 } = (await getRow(ctx, chat, seq)) ?? {};
+      if (payload && readers?.some(isRequester) && Date.now() - at < repairWindow)
         events.push({ to, type: 'kith.resend', content: { conversation_id, seq, payload, key } });
     }
     if (!events.length) return;
     ctx.sessions.delete(chat.id);
-    await olm.fetchKeys([to.user]); // The device may have been removed since it asked.
     await olm.send(events, chat.id).catch(ignoreRefusal);
   });
 }

@@ -4,7 +4,7 @@ import type { SendRequest, SendResponse } from '../../types.ts';
 import type { Chat, Context } from './context.ts';
 import { base64, commit, randomBytes, randomId } from './crypto.ts';
 import { EngineError, hasReason, isRefusal } from './errors.ts';
-import { putUntil } from './history.ts';
+import { putUntil, type Reader } from './history.ts';
 import { day } from './jobs.ts';
 import type { Olm } from './olm.ts';
 import { rosterOf } from './receive.ts';
@@ -21,7 +21,7 @@ const sentTtl = 2 * day;
 
 interface Sent {
   request: SendRequest;
-  users: string[];
+  readers: Reader[];
 }
 
 export type SendOptions = Pick<SendRequest, 'auto_delete_seconds' | 'silent'> & { quiet: boolean };
@@ -77,7 +77,11 @@ async function encrypt(ctx: Context, olm: Olm, chat: Chat, payload: string, opti
   const { quiet, ...rest } = options;
   const ciphertext = await olm.encrypt(chat.id, payload, key);
   const encrypted = { ciphertext, roster: version, commitment: await commit(payload, key), quiet };
-  return { users, request: { conversation_id: chat.id, request_id: randomId(), content: { encrypted }, ...rest } };
+  const readers = users.flatMap((user): Reader[] => {
+    const masterKey = ctx.masterKeyOf(user);
+    return masterKey ? [[user, masterKey]] : [];
+  });
+  return { readers, request: { conversation_id: chat.id, request_id: randomId(), content: { encrypted }, ...rest } };
 }
 
 /** refreshMembers fetches the members' keys, and updates the reason why the conversation cannot send. */
