@@ -2,12 +2,12 @@ package server_test
 
 import (
 	"encoding/base64"
+	"encoding/json"
 	"fmt"
 	"strconv"
 	"strings"
 	"testing"
 	"time"
-	"encoding/json"
 
 	"kith/actors/pb"
 	"kith/internal/server/servertest"
