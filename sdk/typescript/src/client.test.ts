@@ -147,11 +147,21 @@ test('a client that opened offline stops if its token belongs to another user', 
 
 const otherTokens = [tokenOf('eve'), tokenOf('ann', { tenant: 'other' }), tokenOf('ann', { device: 'other' })];
 
-test.each(otherTokens)('a client stops if a new token names another user, tenant or device: %#', async (token) => {
-  const { kith } = await open({ getToken: async () => token, onError() {} });
-  await expect(kith.getToken(true)).rejects.toMatchObject({ code: 'unauthorized' });
-  expect(kith.status.value).toBe('signed_out');
+test('a client without encryption accepts a token for another device', async () => {
+  const token = tokenOf('ann', { device: 'other' });
+  const { kith } = await open({ getToken: async () => token });
+  expect(await kith.getToken(true)).toBe(token);
 });
+
+test.each(otherTokens)(
+  'an encrypting client stops if a new token names another user, tenant or device: %#',
+  async (token) => {
+    const { kith } = await open({ getToken: async () => token, onError() {} });
+    kith.core.hooks.fileEncryption = {} as never; // As the encryption plugin does.
+    await expect(kith.getToken(true)).rejects.toMatchObject({ code: 'unauthorized' });
+    expect(kith.status.value).toBe('signed_out');
+  },
+);
 
 test.each(otherTokens)('KithAuth stores no refreshed token for another user, tenant or device: %#', async (token) => {
   let access_token = tokenOf('ann');

@@ -446,7 +446,10 @@ export class KithClient {
     // A captive portal can answer getToken with its own page, so that case is retried.
     if (!session)
       throw new KithError(token === this.options.token ? 'unauthorized' : 'offline', 'the token is not a JWT');
-    if (this.#owner && !isSameSession(this.#owner, session)) {
+    // Only encryption keys are stored under the device claim, so a backend may change it for other clients.
+    const usesEncryption = Boolean(this.core.hooks.fileEncryption);
+    const expected = this.#owner && { ...this.#owner, device: usesEncryption ? this.#owner.device : session.device };
+    if (expected && !isSameSession(expected, session)) {
       const error = new KithError('unauthorized', 'the token belongs to another user or device; open a new client', {
         reason: 'session_mismatch',
       });
