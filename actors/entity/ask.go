@@ -61,7 +61,15 @@ func AskAll[Resp proto.Message, Req Message](viewer Viewer, reqs []Req) []Answer
 // Reserve is like Ask, but runs an internal command on another entity, and waits until it is durable. The
 // command stays committed even if this Step then fails, so it must be idempotent and its effect must expire.
 // Its caller is anonymous, and differs for each reserving entity, so that reservations run concurrently.
+//
+// Reserve fails without running req if the caller may not write or send tells, because the Step would be refused.
 func (tx *Tx) Reserve(req Message) error {
+	if err := tx.allowance.WriteErr; err != nil {
+		return err
+	}
+	if tx.backlogged {
+		return errTooManyPendingJobs
+	}
 	call, refusal := tx.reg.NewInternalCall(Caller{Tenant: tx.ref.Tenant, Number: tx.ref.ID}, req)
 	if refusal != nil {
 		return refusal

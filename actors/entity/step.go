@@ -136,7 +136,7 @@ func (m *Memory) step(r *Registry, c *Call, env Env, first func(*Tx)) Outcome {
 		return Outcome{Err: err}
 	}
 	tx := m.begin(r, c, env)
-	tx.allowance = env.Allowance
+	tx.allowance, tx.backlogged = env.Allowance, env.Backlogged
 	tx.recordClockCorrection()
 	correctsClock := tx.HasWrites()
 	if first != nil {

@@ -47,6 +47,7 @@ type Tx struct {
 	answers   Answers // Env.Answers
 
 	allowance      Allowance // Env.Allowance
+	backlogged     bool      // Env.Backlogged
 	uploadBytes    int64     // charged by this Step
 	releasesBudget bool
 	usage          Usage

@@ -70,7 +70,7 @@ func (x FileMetadata_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use FileMetadata_Kind.Descriptor instead.
 func (FileMetadata_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{83, 0}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{85, 0}
 }
 
 type OwnFile_State int32
@@ -122,7 +122,7 @@ func (x OwnFile_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use OwnFile_State.Descriptor instead.
 func (OwnFile_State) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{84, 0}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{86, 0}
 }
 
 type BeginFileRequest struct {
@@ -2291,6 +2291,7 @@ func (x *FileUsageRequest) GetCheckTenant() bool {
 type FileUsageResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Bytes         uint64                 `protobuf:"varint,1,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	EvidenceBytes uint64                 `protobuf:"varint,2,opt,name=evidence_bytes,json=evidenceBytes,proto3" json:"evidence_bytes,omitempty"` // See FileSpace.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2332,6 +2333,125 @@ func (x *FileUsageResponse) GetBytes() uint64 {
 	return 0
 }
 
+func (x *FileUsageResponse) GetEvidenceBytes() uint64 {
+	if x != nil {
+		return x.EvidenceBytes
+	}
+	return 0
+}
+
+type ChargeEvidenceRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Ref           string                 `protobuf:"bytes,1,opt,name=ref,proto3" json:"ref,omitempty"`
+	Bytes         uint64                 `protobuf:"varint,2,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	Ended         bool                   `protobuf:"varint,3,opt,name=ended,proto3" json:"ended,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ChargeEvidenceRequest) Reset() {
+	*x = ChargeEvidenceRequest{}
+	mi := &file_actors_feature_files_files_proto_msgTypes[43]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ChargeEvidenceRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ChargeEvidenceRequest) ProtoMessage() {}
+
+func (x *ChargeEvidenceRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_files_files_proto_msgTypes[43]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ChargeEvidenceRequest.ProtoReflect.Descriptor instead.
+func (*ChargeEvidenceRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{43}
+}
+
+func (x *ChargeEvidenceRequest) GetRef() string {
+	if x != nil {
+		return x.Ref
+	}
+	return ""
+}
+
+func (x *ChargeEvidenceRequest) GetBytes() uint64 {
+	if x != nil {
+		return x.Bytes
+	}
+	return 0
+}
+
+func (x *ChargeEvidenceRequest) GetEnded() bool {
+	if x != nil {
+		return x.Ended
+	}
+	return false
+}
+
+type PurgeEvidenceRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	CaseId        uint64                 `protobuf:"varint,1,opt,name=case_id,json=caseId,proto3" json:"case_id,omitempty"`
+	Ref           string                 `protobuf:"bytes,2,opt,name=ref,proto3" json:"ref,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PurgeEvidenceRequest) Reset() {
+	*x = PurgeEvidenceRequest{}
+	mi := &file_actors_feature_files_files_proto_msgTypes[44]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PurgeEvidenceRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PurgeEvidenceRequest) ProtoMessage() {}
+
+func (x *PurgeEvidenceRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_files_files_proto_msgTypes[44]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PurgeEvidenceRequest.ProtoReflect.Descriptor instead.
+func (*PurgeEvidenceRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{44}
+}
+
+func (x *PurgeEvidenceRequest) GetCaseId() uint64 {
+	if x != nil {
+		return x.CaseId
+	}
+	return 0
+}
+
+func (x *PurgeEvidenceRequest) GetRef() string {
+	if x != nil {
+		return x.Ref
+	}
+	return ""
+}
+
 type ChargeFileOwnerRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Bytes         int64                  `protobuf:"zigzag64,1,opt,name=bytes,proto3" json:"bytes,omitempty"`
@@ -2341,7 +2461,7 @@ type ChargeFileOwnerRequest struct {
 
 func (x *ChargeFileOwnerRequest) Reset() {
 	*x = ChargeFileOwnerRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[43]
+	mi := &file_actors_feature_files_files_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2353,7 +2473,7 @@ func (x *ChargeFileOwnerRequest) String() string {
 func (*ChargeFileOwnerRequest) ProtoMessage() {}
 
 func (x *ChargeFileOwnerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[43]
+	mi := &file_actors_feature_files_files_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2366,7 +2486,7 @@ func (x *ChargeFileOwnerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChargeFileOwnerRequest.ProtoReflect.Descriptor instead.
 func (*ChargeFileOwnerRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{43}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *ChargeFileOwnerRequest) GetBytes() int64 {
@@ -2385,7 +2505,7 @@ type ChargeFileTenantRequest struct {
 
 func (x *ChargeFileTenantRequest) Reset() {
 	*x = ChargeFileTenantRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[44]
+	mi := &file_actors_feature_files_files_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2397,7 +2517,7 @@ func (x *ChargeFileTenantRequest) String() string {
 func (*ChargeFileTenantRequest) ProtoMessage() {}
 
 func (x *ChargeFileTenantRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[44]
+	mi := &file_actors_feature_files_files_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2410,7 +2530,7 @@ func (x *ChargeFileTenantRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChargeFileTenantRequest.ProtoReflect.Descriptor instead.
 func (*ChargeFileTenantRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{44}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *ChargeFileTenantRequest) GetBytes() int64 {
@@ -2428,7 +2548,7 @@ type ChargeFilesResponse struct {
 
 func (x *ChargeFilesResponse) Reset() {
 	*x = ChargeFilesResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[45]
+	mi := &file_actors_feature_files_files_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2440,7 +2560,7 @@ func (x *ChargeFilesResponse) String() string {
 func (*ChargeFilesResponse) ProtoMessage() {}
 
 func (x *ChargeFilesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[45]
+	mi := &file_actors_feature_files_files_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2453,7 +2573,7 @@ func (x *ChargeFilesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChargeFilesResponse.ProtoReflect.Descriptor instead.
 func (*ChargeFilesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{45}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{47}
 }
 
 type PurgeFilesRequest struct {
@@ -2465,7 +2585,7 @@ type PurgeFilesRequest struct {
 
 func (x *PurgeFilesRequest) Reset() {
 	*x = PurgeFilesRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[46]
+	mi := &file_actors_feature_files_files_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2477,7 +2597,7 @@ func (x *PurgeFilesRequest) String() string {
 func (*PurgeFilesRequest) ProtoMessage() {}
 
 func (x *PurgeFilesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[46]
+	mi := &file_actors_feature_files_files_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2490,7 +2610,7 @@ func (x *PurgeFilesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PurgeFilesRequest.ProtoReflect.Descriptor instead.
 func (*PurgeFilesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{46}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *PurgeFilesRequest) GetAccount() uint64 {
@@ -2510,7 +2630,7 @@ type PurgeFilesResponse struct {
 
 func (x *PurgeFilesResponse) Reset() {
 	*x = PurgeFilesResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[47]
+	mi := &file_actors_feature_files_files_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2522,7 +2642,7 @@ func (x *PurgeFilesResponse) String() string {
 func (*PurgeFilesResponse) ProtoMessage() {}
 
 func (x *PurgeFilesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[47]
+	mi := &file_actors_feature_files_files_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2535,7 +2655,7 @@ func (x *PurgeFilesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PurgeFilesResponse.ProtoReflect.Descriptor instead.
 func (*PurgeFilesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{47}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *PurgeFilesResponse) GetFiles() uint32 {
@@ -2561,7 +2681,7 @@ type LocateFileRequest struct {
 
 func (x *LocateFileRequest) Reset() {
 	*x = LocateFileRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[48]
+	mi := &file_actors_feature_files_files_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2573,7 +2693,7 @@ func (x *LocateFileRequest) String() string {
 func (*LocateFileRequest) ProtoMessage() {}
 
 func (x *LocateFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[48]
+	mi := &file_actors_feature_files_files_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2586,7 +2706,7 @@ func (x *LocateFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LocateFileRequest.ProtoReflect.Descriptor instead.
 func (*LocateFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{48}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *LocateFileRequest) GetFile() *FilePlace {
@@ -2608,7 +2728,7 @@ type LocateFileResponse struct {
 
 func (x *LocateFileResponse) Reset() {
 	*x = LocateFileResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[49]
+	mi := &file_actors_feature_files_files_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2620,7 +2740,7 @@ func (x *LocateFileResponse) String() string {
 func (*LocateFileResponse) ProtoMessage() {}
 
 func (x *LocateFileResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[49]
+	mi := &file_actors_feature_files_files_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2633,7 +2753,7 @@ func (x *LocateFileResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LocateFileResponse.ProtoReflect.Descriptor instead.
 func (*LocateFileResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{49}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *LocateFileResponse) GetObject() string {
@@ -2674,7 +2794,7 @@ type FindFileRequest struct {
 
 func (x *FindFileRequest) Reset() {
 	*x = FindFileRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[50]
+	mi := &file_actors_feature_files_files_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2686,7 +2806,7 @@ func (x *FindFileRequest) String() string {
 func (*FindFileRequest) ProtoMessage() {}
 
 func (x *FindFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[50]
+	mi := &file_actors_feature_files_files_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2699,7 +2819,7 @@ func (x *FindFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindFileRequest.ProtoReflect.Descriptor instead.
 func (*FindFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{50}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *FindFileRequest) GetOwner() uint64 {
@@ -2727,7 +2847,7 @@ type CheckAttachmentRequest struct {
 
 func (x *CheckAttachmentRequest) Reset() {
 	*x = CheckAttachmentRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[51]
+	mi := &file_actors_feature_files_files_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2739,7 +2859,7 @@ func (x *CheckAttachmentRequest) String() string {
 func (*CheckAttachmentRequest) ProtoMessage() {}
 
 func (x *CheckAttachmentRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[51]
+	mi := &file_actors_feature_files_files_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2752,7 +2872,7 @@ func (x *CheckAttachmentRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckAttachmentRequest.ProtoReflect.Descriptor instead.
 func (*CheckAttachmentRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{51}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *CheckAttachmentRequest) GetConversationId() uint64 {
@@ -2786,7 +2906,7 @@ type CheckAttachmentResponse struct {
 
 func (x *CheckAttachmentResponse) Reset() {
 	*x = CheckAttachmentResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[52]
+	mi := &file_actors_feature_files_files_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2798,7 +2918,7 @@ func (x *CheckAttachmentResponse) String() string {
 func (*CheckAttachmentResponse) ProtoMessage() {}
 
 func (x *CheckAttachmentResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[52]
+	mi := &file_actors_feature_files_files_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2811,7 +2931,7 @@ func (x *CheckAttachmentResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckAttachmentResponse.ProtoReflect.Descriptor instead.
 func (*CheckAttachmentResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{52}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *CheckAttachmentResponse) GetName() string {
@@ -2838,7 +2958,7 @@ type FindEvidenceFileRequest struct {
 
 func (x *FindEvidenceFileRequest) Reset() {
 	*x = FindEvidenceFileRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[53]
+	mi := &file_actors_feature_files_files_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2850,7 +2970,7 @@ func (x *FindEvidenceFileRequest) String() string {
 func (*FindEvidenceFileRequest) ProtoMessage() {}
 
 func (x *FindEvidenceFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[53]
+	mi := &file_actors_feature_files_files_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2863,7 +2983,7 @@ func (x *FindEvidenceFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindEvidenceFileRequest.ProtoReflect.Descriptor instead.
 func (*FindEvidenceFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{53}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *FindEvidenceFileRequest) GetCaseId() uint64 {
@@ -2890,7 +3010,7 @@ type ShareOwnFileRequest struct {
 
 func (x *ShareOwnFileRequest) Reset() {
 	*x = ShareOwnFileRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[54]
+	mi := &file_actors_feature_files_files_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2902,7 +3022,7 @@ func (x *ShareOwnFileRequest) String() string {
 func (*ShareOwnFileRequest) ProtoMessage() {}
 
 func (x *ShareOwnFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[54]
+	mi := &file_actors_feature_files_files_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2915,7 +3035,7 @@ func (x *ShareOwnFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareOwnFileRequest.ProtoReflect.Descriptor instead.
 func (*ShareOwnFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{54}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *ShareOwnFileRequest) GetCaseId() uint64 {
@@ -2942,7 +3062,7 @@ type ShareEvidenceFileRequest struct {
 
 func (x *ShareEvidenceFileRequest) Reset() {
 	*x = ShareEvidenceFileRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[55]
+	mi := &file_actors_feature_files_files_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2954,7 +3074,7 @@ func (x *ShareEvidenceFileRequest) String() string {
 func (*ShareEvidenceFileRequest) ProtoMessage() {}
 
 func (x *ShareEvidenceFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[55]
+	mi := &file_actors_feature_files_files_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2967,7 +3087,7 @@ func (x *ShareEvidenceFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareEvidenceFileRequest.ProtoReflect.Descriptor instead.
 func (*ShareEvidenceFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{55}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *ShareEvidenceFileRequest) GetCaseId() uint64 {
@@ -2990,13 +3110,14 @@ type ShareBlobRequest struct {
 	Ref           string                 `protobuf:"bytes,2,opt,name=ref,proto3" json:"ref,omitempty"`
 	Content       string                 `protobuf:"bytes,3,opt,name=content,proto3" json:"content,omitempty"`
 	Metadata      *FileMetadata          `protobuf:"bytes,4,opt,name=metadata,proto3" json:"metadata,omitempty"`
+	Account       uint64                 `protobuf:"varint,5,opt,name=account,proto3" json:"account,omitempty"` // See EvidenceFile.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ShareBlobRequest) Reset() {
 	*x = ShareBlobRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[56]
+	mi := &file_actors_feature_files_files_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3008,7 +3129,7 @@ func (x *ShareBlobRequest) String() string {
 func (*ShareBlobRequest) ProtoMessage() {}
 
 func (x *ShareBlobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[56]
+	mi := &file_actors_feature_files_files_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3021,7 +3142,7 @@ func (x *ShareBlobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareBlobRequest.ProtoReflect.Descriptor instead.
 func (*ShareBlobRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{56}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *ShareBlobRequest) GetCaseId() uint64 {
@@ -3052,18 +3173,26 @@ func (x *ShareBlobRequest) GetMetadata() *FileMetadata {
 	return nil
 }
 
+func (x *ShareBlobRequest) GetAccount() uint64 {
+	if x != nil {
+		return x.Account
+	}
+	return 0
+}
+
 type AttachEvidenceFileRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Ref           string                 `protobuf:"bytes,1,opt,name=ref,proto3" json:"ref,omitempty"`
 	Content       string                 `protobuf:"bytes,2,opt,name=content,proto3" json:"content,omitempty"`
 	Metadata      *FileMetadata          `protobuf:"bytes,3,opt,name=metadata,proto3" json:"metadata,omitempty"`
+	Account       uint64                 `protobuf:"varint,4,opt,name=account,proto3" json:"account,omitempty"` // See EvidenceFile.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *AttachEvidenceFileRequest) Reset() {
 	*x = AttachEvidenceFileRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[57]
+	mi := &file_actors_feature_files_files_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3075,7 +3204,7 @@ func (x *AttachEvidenceFileRequest) String() string {
 func (*AttachEvidenceFileRequest) ProtoMessage() {}
 
 func (x *AttachEvidenceFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[57]
+	mi := &file_actors_feature_files_files_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3088,7 +3217,7 @@ func (x *AttachEvidenceFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttachEvidenceFileRequest.ProtoReflect.Descriptor instead.
 func (*AttachEvidenceFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{57}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *AttachEvidenceFileRequest) GetRef() string {
@@ -3112,6 +3241,13 @@ func (x *AttachEvidenceFileRequest) GetMetadata() *FileMetadata {
 	return nil
 }
 
+func (x *AttachEvidenceFileRequest) GetAccount() uint64 {
+	if x != nil {
+		return x.Account
+	}
+	return 0
+}
+
 type ShareFileResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -3120,7 +3256,7 @@ type ShareFileResponse struct {
 
 func (x *ShareFileResponse) Reset() {
 	*x = ShareFileResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[58]
+	mi := &file_actors_feature_files_files_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3132,7 +3268,7 @@ func (x *ShareFileResponse) String() string {
 func (*ShareFileResponse) ProtoMessage() {}
 
 func (x *ShareFileResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[58]
+	mi := &file_actors_feature_files_files_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3145,7 +3281,7 @@ func (x *ShareFileResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareFileResponse.ProtoReflect.Descriptor instead.
 func (*ShareFileResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{58}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{60}
 }
 
 type ReserveFilesRequest struct {
@@ -3159,7 +3295,7 @@ type ReserveFilesRequest struct {
 
 func (x *ReserveFilesRequest) Reset() {
 	*x = ReserveFilesRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[59]
+	mi := &file_actors_feature_files_files_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3171,7 +3307,7 @@ func (x *ReserveFilesRequest) String() string {
 func (*ReserveFilesRequest) ProtoMessage() {}
 
 func (x *ReserveFilesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[59]
+	mi := &file_actors_feature_files_files_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3184,7 +3320,7 @@ func (x *ReserveFilesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReserveFilesRequest.ProtoReflect.Descriptor instead.
 func (*ReserveFilesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{59}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *ReserveFilesRequest) GetRefs() []string {
@@ -3216,7 +3352,7 @@ type ReserveFilesResponse struct {
 
 func (x *ReserveFilesResponse) Reset() {
 	*x = ReserveFilesResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[60]
+	mi := &file_actors_feature_files_files_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3228,7 +3364,7 @@ func (x *ReserveFilesResponse) String() string {
 func (*ReserveFilesResponse) ProtoMessage() {}
 
 func (x *ReserveFilesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[60]
+	mi := &file_actors_feature_files_files_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3241,7 +3377,7 @@ func (x *ReserveFilesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReserveFilesResponse.ProtoReflect.Descriptor instead.
 func (*ReserveFilesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{60}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{62}
 }
 
 type DetachPageRequest struct {
@@ -3254,7 +3390,7 @@ type DetachPageRequest struct {
 
 func (x *DetachPageRequest) Reset() {
 	*x = DetachPageRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[61]
+	mi := &file_actors_feature_files_files_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3266,7 +3402,7 @@ func (x *DetachPageRequest) String() string {
 func (*DetachPageRequest) ProtoMessage() {}
 
 func (x *DetachPageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[61]
+	mi := &file_actors_feature_files_files_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3279,7 +3415,7 @@ func (x *DetachPageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DetachPageRequest.ProtoReflect.Descriptor instead.
 func (*DetachPageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{61}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *DetachPageRequest) GetFrom() uint64 {
@@ -3304,7 +3440,7 @@ type DetachPageResponse struct {
 
 func (x *DetachPageResponse) Reset() {
 	*x = DetachPageResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[62]
+	mi := &file_actors_feature_files_files_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3316,7 +3452,7 @@ func (x *DetachPageResponse) String() string {
 func (*DetachPageResponse) ProtoMessage() {}
 
 func (x *DetachPageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[62]
+	mi := &file_actors_feature_files_files_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3329,7 +3465,7 @@ func (x *DetachPageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DetachPageResponse.ProtoReflect.Descriptor instead.
 func (*DetachPageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{62}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{64}
 }
 
 type ForgetFilesPageRequest struct {
@@ -3342,7 +3478,7 @@ type ForgetFilesPageRequest struct {
 
 func (x *ForgetFilesPageRequest) Reset() {
 	*x = ForgetFilesPageRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[63]
+	mi := &file_actors_feature_files_files_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3354,7 +3490,7 @@ func (x *ForgetFilesPageRequest) String() string {
 func (*ForgetFilesPageRequest) ProtoMessage() {}
 
 func (x *ForgetFilesPageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[63]
+	mi := &file_actors_feature_files_files_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3367,7 +3503,7 @@ func (x *ForgetFilesPageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetFilesPageRequest.ProtoReflect.Descriptor instead.
 func (*ForgetFilesPageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{63}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *ForgetFilesPageRequest) GetUser() uint64 {
@@ -3392,7 +3528,7 @@ type ForgetFilesPageResponse struct {
 
 func (x *ForgetFilesPageResponse) Reset() {
 	*x = ForgetFilesPageResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[64]
+	mi := &file_actors_feature_files_files_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3404,7 +3540,7 @@ func (x *ForgetFilesPageResponse) String() string {
 func (*ForgetFilesPageResponse) ProtoMessage() {}
 
 func (x *ForgetFilesPageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[64]
+	mi := &file_actors_feature_files_files_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3417,7 +3553,7 @@ func (x *ForgetFilesPageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetFilesPageResponse.ProtoReflect.Descriptor instead.
 func (*ForgetFilesPageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{64}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{66}
 }
 
 type CloseOnceRequest struct {
@@ -3429,7 +3565,7 @@ type CloseOnceRequest struct {
 
 func (x *CloseOnceRequest) Reset() {
 	*x = CloseOnceRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[65]
+	mi := &file_actors_feature_files_files_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3441,7 +3577,7 @@ func (x *CloseOnceRequest) String() string {
 func (*CloseOnceRequest) ProtoMessage() {}
 
 func (x *CloseOnceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[65]
+	mi := &file_actors_feature_files_files_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3454,7 +3590,7 @@ func (x *CloseOnceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloseOnceRequest.ProtoReflect.Descriptor instead.
 func (*CloseOnceRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{65}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *CloseOnceRequest) GetSeq() uint64 {
@@ -3472,7 +3608,7 @@ type CloseOnceResponse struct {
 
 func (x *CloseOnceResponse) Reset() {
 	*x = CloseOnceResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[66]
+	mi := &file_actors_feature_files_files_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3484,7 +3620,7 @@ func (x *CloseOnceResponse) String() string {
 func (*CloseOnceResponse) ProtoMessage() {}
 
 func (x *CloseOnceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[66]
+	mi := &file_actors_feature_files_files_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3497,7 +3633,7 @@ func (x *CloseOnceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloseOnceResponse.ProtoReflect.Descriptor instead.
 func (*CloseOnceResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{66}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{68}
 }
 
 type RetainBlobRequest struct {
@@ -3512,7 +3648,7 @@ type RetainBlobRequest struct {
 
 func (x *RetainBlobRequest) Reset() {
 	*x = RetainBlobRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[67]
+	mi := &file_actors_feature_files_files_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3524,7 +3660,7 @@ func (x *RetainBlobRequest) String() string {
 func (*RetainBlobRequest) ProtoMessage() {}
 
 func (x *RetainBlobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[67]
+	mi := &file_actors_feature_files_files_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3537,7 +3673,7 @@ func (x *RetainBlobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetainBlobRequest.ProtoReflect.Descriptor instead.
 func (*RetainBlobRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{67}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *RetainBlobRequest) GetContent() string {
@@ -3576,7 +3712,7 @@ type RetainBlobResponse struct {
 
 func (x *RetainBlobResponse) Reset() {
 	*x = RetainBlobResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[68]
+	mi := &file_actors_feature_files_files_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3588,7 +3724,7 @@ func (x *RetainBlobResponse) String() string {
 func (*RetainBlobResponse) ProtoMessage() {}
 
 func (x *RetainBlobResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[68]
+	mi := &file_actors_feature_files_files_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3601,7 +3737,7 @@ func (x *RetainBlobResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetainBlobResponse.ProtoReflect.Descriptor instead.
 func (*RetainBlobResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{68}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{70}
 }
 
 type ReleaseBlobRequest struct {
@@ -3614,7 +3750,7 @@ type ReleaseBlobRequest struct {
 
 func (x *ReleaseBlobRequest) Reset() {
 	*x = ReleaseBlobRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[69]
+	mi := &file_actors_feature_files_files_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3626,7 +3762,7 @@ func (x *ReleaseBlobRequest) String() string {
 func (*ReleaseBlobRequest) ProtoMessage() {}
 
 func (x *ReleaseBlobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[69]
+	mi := &file_actors_feature_files_files_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3639,7 +3775,7 @@ func (x *ReleaseBlobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseBlobRequest.ProtoReflect.Descriptor instead.
 func (*ReleaseBlobRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{69}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *ReleaseBlobRequest) GetContent() string {
@@ -3664,7 +3800,7 @@ type ReleaseBlobResponse struct {
 
 func (x *ReleaseBlobResponse) Reset() {
 	*x = ReleaseBlobResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[70]
+	mi := &file_actors_feature_files_files_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3676,7 +3812,7 @@ func (x *ReleaseBlobResponse) String() string {
 func (*ReleaseBlobResponse) ProtoMessage() {}
 
 func (x *ReleaseBlobResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[70]
+	mi := &file_actors_feature_files_files_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3689,7 +3825,7 @@ func (x *ReleaseBlobResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseBlobResponse.ProtoReflect.Descriptor instead.
 func (*ReleaseBlobResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{70}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{72}
 }
 
 type GetBlobRequest struct {
@@ -3702,7 +3838,7 @@ type GetBlobRequest struct {
 
 func (x *GetBlobRequest) Reset() {
 	*x = GetBlobRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[71]
+	mi := &file_actors_feature_files_files_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3714,7 +3850,7 @@ func (x *GetBlobRequest) String() string {
 func (*GetBlobRequest) ProtoMessage() {}
 
 func (x *GetBlobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[71]
+	mi := &file_actors_feature_files_files_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3727,7 +3863,7 @@ func (x *GetBlobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBlobRequest.ProtoReflect.Descriptor instead.
 func (*GetBlobRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{71}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *GetBlobRequest) GetShard() string {
@@ -3755,7 +3891,7 @@ type GetBlobResponse struct {
 
 func (x *GetBlobResponse) Reset() {
 	*x = GetBlobResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[72]
+	mi := &file_actors_feature_files_files_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3767,7 +3903,7 @@ func (x *GetBlobResponse) String() string {
 func (*GetBlobResponse) ProtoMessage() {}
 
 func (x *GetBlobResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[72]
+	mi := &file_actors_feature_files_files_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3780,7 +3916,7 @@ func (x *GetBlobResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBlobResponse.ProtoReflect.Descriptor instead.
 func (*GetBlobResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{72}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *GetBlobResponse) GetObject() string {
@@ -3815,7 +3951,7 @@ type ObjectReplacement struct {
 
 func (x *ObjectReplacement) Reset() {
 	*x = ObjectReplacement{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[73]
+	mi := &file_actors_feature_files_files_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3827,7 +3963,7 @@ func (x *ObjectReplacement) String() string {
 func (*ObjectReplacement) ProtoMessage() {}
 
 func (x *ObjectReplacement) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[73]
+	mi := &file_actors_feature_files_files_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3840,7 +3976,7 @@ func (x *ObjectReplacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectReplacement.ProtoReflect.Descriptor instead.
 func (*ObjectReplacement) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{73}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *ObjectReplacement) GetOldObject() string {
@@ -3875,7 +4011,7 @@ type ReplaceObjectRequest struct {
 
 func (x *ReplaceObjectRequest) Reset() {
 	*x = ReplaceObjectRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[74]
+	mi := &file_actors_feature_files_files_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3887,7 +4023,7 @@ func (x *ReplaceObjectRequest) String() string {
 func (*ReplaceObjectRequest) ProtoMessage() {}
 
 func (x *ReplaceObjectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[74]
+	mi := &file_actors_feature_files_files_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3900,7 +4036,7 @@ func (x *ReplaceObjectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceObjectRequest.ProtoReflect.Descriptor instead.
 func (*ReplaceObjectRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{74}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *ReplaceObjectRequest) GetShard() string {
@@ -3937,7 +4073,7 @@ type ReplacePartObjectRequest struct {
 
 func (x *ReplacePartObjectRequest) Reset() {
 	*x = ReplacePartObjectRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[75]
+	mi := &file_actors_feature_files_files_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3949,7 +4085,7 @@ func (x *ReplacePartObjectRequest) String() string {
 func (*ReplacePartObjectRequest) ProtoMessage() {}
 
 func (x *ReplacePartObjectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[75]
+	mi := &file_actors_feature_files_files_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3962,7 +4098,7 @@ func (x *ReplacePartObjectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplacePartObjectRequest.ProtoReflect.Descriptor instead.
 func (*ReplacePartObjectRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{75}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *ReplacePartObjectRequest) GetCaseId() uint64 {
@@ -4009,7 +4145,7 @@ type ReplaceObjectResponse struct {
 
 func (x *ReplaceObjectResponse) Reset() {
 	*x = ReplaceObjectResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[76]
+	mi := &file_actors_feature_files_files_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4021,7 +4157,7 @@ func (x *ReplaceObjectResponse) String() string {
 func (*ReplaceObjectResponse) ProtoMessage() {}
 
 func (x *ReplaceObjectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[76]
+	mi := &file_actors_feature_files_files_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4034,7 +4170,7 @@ func (x *ReplaceObjectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceObjectResponse.ProtoReflect.Descriptor instead.
 func (*ReplaceObjectResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{76}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *ReplaceObjectResponse) GetAccepted() bool {
@@ -4053,7 +4189,7 @@ type DiscardedRequest struct {
 
 func (x *DiscardedRequest) Reset() {
 	*x = DiscardedRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[77]
+	mi := &file_actors_feature_files_files_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4065,7 +4201,7 @@ func (x *DiscardedRequest) String() string {
 func (*DiscardedRequest) ProtoMessage() {}
 
 func (x *DiscardedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[77]
+	mi := &file_actors_feature_files_files_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4078,7 +4214,7 @@ func (x *DiscardedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscardedRequest.ProtoReflect.Descriptor instead.
 func (*DiscardedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{77}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *DiscardedRequest) GetSeq() uint64 {
@@ -4097,7 +4233,7 @@ type DiscardedResponse struct {
 
 func (x *DiscardedResponse) Reset() {
 	*x = DiscardedResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[78]
+	mi := &file_actors_feature_files_files_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4109,7 +4245,7 @@ func (x *DiscardedResponse) String() string {
 func (*DiscardedResponse) ProtoMessage() {}
 
 func (x *DiscardedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[78]
+	mi := &file_actors_feature_files_files_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4122,7 +4258,7 @@ func (x *DiscardedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscardedResponse.ProtoReflect.Descriptor instead.
 func (*DiscardedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{78}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *DiscardedResponse) GetObject() string {
@@ -4141,7 +4277,7 @@ type ObjectDeletedRequest struct {
 
 func (x *ObjectDeletedRequest) Reset() {
 	*x = ObjectDeletedRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[79]
+	mi := &file_actors_feature_files_files_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4153,7 +4289,7 @@ func (x *ObjectDeletedRequest) String() string {
 func (*ObjectDeletedRequest) ProtoMessage() {}
 
 func (x *ObjectDeletedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[79]
+	mi := &file_actors_feature_files_files_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4166,7 +4302,7 @@ func (x *ObjectDeletedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectDeletedRequest.ProtoReflect.Descriptor instead.
 func (*ObjectDeletedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{79}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *ObjectDeletedRequest) GetSeq() uint64 {
@@ -4184,7 +4320,7 @@ type ObjectDeletedResponse struct {
 
 func (x *ObjectDeletedResponse) Reset() {
 	*x = ObjectDeletedResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[80]
+	mi := &file_actors_feature_files_files_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4196,7 +4332,7 @@ func (x *ObjectDeletedResponse) String() string {
 func (*ObjectDeletedResponse) ProtoMessage() {}
 
 func (x *ObjectDeletedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[80]
+	mi := &file_actors_feature_files_files_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4209,7 +4345,7 @@ func (x *ObjectDeletedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectDeletedResponse.ProtoReflect.Descriptor instead.
 func (*ObjectDeletedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{80}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{82}
 }
 
 // FileQuarantined is sent to the uploader's devices when a file is held for scanning, and again on each
@@ -4223,7 +4359,7 @@ type FileQuarantined struct {
 
 func (x *FileQuarantined) Reset() {
 	*x = FileQuarantined{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[81]
+	mi := &file_actors_feature_files_files_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4235,7 +4371,7 @@ func (x *FileQuarantined) String() string {
 func (*FileQuarantined) ProtoMessage() {}
 
 func (x *FileQuarantined) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[81]
+	mi := &file_actors_feature_files_files_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4248,7 +4384,7 @@ func (x *FileQuarantined) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileQuarantined.ProtoReflect.Descriptor instead.
 func (*FileQuarantined) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{81}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *FileQuarantined) GetRef() string {
@@ -4268,7 +4404,7 @@ type ObjectDiscarded struct {
 
 func (x *ObjectDiscarded) Reset() {
 	*x = ObjectDiscarded{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[82]
+	mi := &file_actors_feature_files_files_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4280,7 +4416,7 @@ func (x *ObjectDiscarded) String() string {
 func (*ObjectDiscarded) ProtoMessage() {}
 
 func (x *ObjectDiscarded) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[82]
+	mi := &file_actors_feature_files_files_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4293,7 +4429,7 @@ func (x *ObjectDiscarded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectDiscarded.ProtoReflect.Descriptor instead.
 func (*ObjectDiscarded) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{82}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *ObjectDiscarded) GetObject() string {
@@ -4323,7 +4459,7 @@ type FileMetadata struct {
 
 func (x *FileMetadata) Reset() {
 	*x = FileMetadata{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[83]
+	mi := &file_actors_feature_files_files_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4335,7 +4471,7 @@ func (x *FileMetadata) String() string {
 func (*FileMetadata) ProtoMessage() {}
 
 func (x *FileMetadata) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[83]
+	mi := &file_actors_feature_files_files_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4348,7 +4484,7 @@ func (x *FileMetadata) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileMetadata.ProtoReflect.Descriptor instead.
 func (*FileMetadata) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{83}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *FileMetadata) GetKind() FileMetadata_Kind {
@@ -4450,7 +4586,7 @@ type OwnFile struct {
 
 func (x *OwnFile) Reset() {
 	*x = OwnFile{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[84]
+	mi := &file_actors_feature_files_files_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4462,7 +4598,7 @@ func (x *OwnFile) String() string {
 func (*OwnFile) ProtoMessage() {}
 
 func (x *OwnFile) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[84]
+	mi := &file_actors_feature_files_files_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4475,7 +4611,7 @@ func (x *OwnFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnFile.ProtoReflect.Descriptor instead.
 func (*OwnFile) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{84}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *OwnFile) GetState() OwnFile_State {
@@ -4596,15 +4732,16 @@ type FileSpace struct {
 	Bytes         uint64                 `protobuf:"varint,1,opt,name=bytes,proto3" json:"bytes,omitempty"`
 	Uploads       uint32                 `protobuf:"varint,2,opt,name=uploads,proto3" json:"uploads,omitempty"` // The number of unfinished uploads.
 	LastId        uint64                 `protobuf:"varint,3,opt,name=last_id,json=lastId,proto3" json:"last_id,omitempty"`
-	BotBytes      uint64                 `protobuf:"varint,4,opt,name=bot_bytes,json=botBytes,proto3" json:"bot_bytes,omitempty"` // The sum of `bytes` over the user's bots.
-	Owner         uint64                 `protobuf:"varint,5,opt,name=owner,proto3" json:"owner,omitempty"`                       // For a bot, the number of the user whose `bot_bytes` includes `bytes`.
+	BotBytes      uint64                 `protobuf:"varint,4,opt,name=bot_bytes,json=botBytes,proto3" json:"bot_bytes,omitempty"`                // The sum of `bytes` over the user's bots.
+	Owner         uint64                 `protobuf:"varint,5,opt,name=owner,proto3" json:"owner,omitempty"`                                      // For a bot, the number of the user whose `bot_bytes` includes `bytes`.
+	EvidenceBytes uint64                 `protobuf:"varint,6,opt,name=evidence_bytes,json=evidenceBytes,proto3" json:"evidence_bytes,omitempty"` // The total size of the user's EvidenceCharge rows.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *FileSpace) Reset() {
 	*x = FileSpace{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[85]
+	mi := &file_actors_feature_files_files_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4616,7 +4753,7 @@ func (x *FileSpace) String() string {
 func (*FileSpace) ProtoMessage() {}
 
 func (x *FileSpace) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[85]
+	mi := &file_actors_feature_files_files_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4629,7 +4766,7 @@ func (x *FileSpace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileSpace.ProtoReflect.Descriptor instead.
 func (*FileSpace) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{85}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *FileSpace) GetBytes() uint64 {
@@ -4667,6 +4804,59 @@ func (x *FileSpace) GetOwner() uint64 {
 	return 0
 }
 
+func (x *FileSpace) GetEvidenceBytes() uint64 {
+	if x != nil {
+		return x.EvidenceBytes
+	}
+	return 0
+}
+
+// An EvidenceCharge is a file of the user or their bots that cases keep, whether or not its owner has deleted it.
+// The user never sees it, because it would reveal a report.
+type EvidenceCharge struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Cases         uint32                 `protobuf:"varint,1,opt,name=cases,proto3" json:"cases,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EvidenceCharge) Reset() {
+	*x = EvidenceCharge{}
+	mi := &file_actors_feature_files_files_proto_msgTypes[88]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EvidenceCharge) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EvidenceCharge) ProtoMessage() {}
+
+func (x *EvidenceCharge) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_files_files_proto_msgTypes[88]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EvidenceCharge.ProtoReflect.Descriptor instead.
+func (*EvidenceCharge) Descriptor() ([]byte, []int) {
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{88}
+}
+
+func (x *EvidenceCharge) GetCases() uint32 {
+	if x != nil {
+		return x.Cases
+	}
+	return 0
+}
+
 // MessageFiles lists the files of a message.
 type MessageFiles struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -4681,7 +4871,7 @@ type MessageFiles struct {
 
 func (x *MessageFiles) Reset() {
 	*x = MessageFiles{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[86]
+	mi := &file_actors_feature_files_files_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4693,7 +4883,7 @@ func (x *MessageFiles) String() string {
 func (*MessageFiles) ProtoMessage() {}
 
 func (x *MessageFiles) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[86]
+	mi := &file_actors_feature_files_files_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4706,7 +4896,7 @@ func (x *MessageFiles) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageFiles.ProtoReflect.Descriptor instead.
 func (*MessageFiles) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{86}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *MessageFiles) GetRefs() []string {
@@ -4748,7 +4938,7 @@ type OpenedOnce struct {
 
 func (x *OpenedOnce) Reset() {
 	*x = OpenedOnce{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[87]
+	mi := &file_actors_feature_files_files_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4760,7 +4950,7 @@ func (x *OpenedOnce) String() string {
 func (*OpenedOnce) ProtoMessage() {}
 
 func (x *OpenedOnce) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[87]
+	mi := &file_actors_feature_files_files_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4773,7 +4963,7 @@ func (x *OpenedOnce) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenedOnce.ProtoReflect.Descriptor instead.
 func (*OpenedOnce) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{87}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *OpenedOnce) GetAt() int64 {
@@ -4799,7 +4989,7 @@ type FileSender struct {
 
 func (x *FileSender) Reset() {
 	*x = FileSender{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[88]
+	mi := &file_actors_feature_files_files_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4811,7 +5001,7 @@ func (x *FileSender) String() string {
 func (*FileSender) ProtoMessage() {}
 
 func (x *FileSender) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[88]
+	mi := &file_actors_feature_files_files_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4824,7 +5014,7 @@ func (x *FileSender) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileSender.ProtoReflect.Descriptor instead.
 func (*FileSender) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{88}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{91}
 }
 
 // An EvidenceFile is a case's reference to the blob of a reported file.
@@ -4833,13 +5023,14 @@ type EvidenceFile struct {
 	Entries       uint32                 `protobuf:"varint,1,opt,name=entries,proto3" json:"entries,omitempty"` // The number of the case's entries that contain the file.
 	Content       string                 `protobuf:"bytes,2,opt,name=content,proto3" json:"content,omitempty"`  // See OwnFile. Empty until the blob index has counted the reference.
 	Metadata      *FileMetadata          `protobuf:"bytes,3,opt,name=metadata,proto3" json:"metadata,omitempty"`
+	Account       uint64                 `protobuf:"varint,4,opt,name=account,proto3" json:"account,omitempty"` // The number of the user who is charged for the file. Zero for evidence from version 1.0.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *EvidenceFile) Reset() {
 	*x = EvidenceFile{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[89]
+	mi := &file_actors_feature_files_files_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4851,7 +5042,7 @@ func (x *EvidenceFile) String() string {
 func (*EvidenceFile) ProtoMessage() {}
 
 func (x *EvidenceFile) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[89]
+	mi := &file_actors_feature_files_files_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4864,7 +5055,7 @@ func (x *EvidenceFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EvidenceFile.ProtoReflect.Descriptor instead.
 func (*EvidenceFile) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{89}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *EvidenceFile) GetEntries() uint32 {
@@ -4888,6 +5079,13 @@ func (x *EvidenceFile) GetMetadata() *FileMetadata {
 	return nil
 }
 
+func (x *EvidenceFile) GetAccount() uint64 {
+	if x != nil {
+		return x.Account
+	}
+	return 0
+}
+
 // An IndexedBlob maps a content hash to the object shared by all files with that content. It does not
 // identify any user.
 type IndexedBlob struct {
@@ -4903,7 +5101,7 @@ type IndexedBlob struct {
 
 func (x *IndexedBlob) Reset() {
 	*x = IndexedBlob{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[90]
+	mi := &file_actors_feature_files_files_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4915,7 +5113,7 @@ func (x *IndexedBlob) String() string {
 func (*IndexedBlob) ProtoMessage() {}
 
 func (x *IndexedBlob) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[90]
+	mi := &file_actors_feature_files_files_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4928,7 +5126,7 @@ func (x *IndexedBlob) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IndexedBlob.ProtoReflect.Descriptor instead.
 func (*IndexedBlob) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{90}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *IndexedBlob) GetObject() string {
@@ -4977,7 +5175,7 @@ type DiscardedObject struct {
 
 func (x *DiscardedObject) Reset() {
 	*x = DiscardedObject{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[91]
+	mi := &file_actors_feature_files_files_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4989,7 +5187,7 @@ func (x *DiscardedObject) String() string {
 func (*DiscardedObject) ProtoMessage() {}
 
 func (x *DiscardedObject) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[91]
+	mi := &file_actors_feature_files_files_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5002,7 +5200,7 @@ func (x *DiscardedObject) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscardedObject.ProtoReflect.Descriptor instead.
 func (*DiscardedObject) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{91}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *DiscardedObject) GetObject() string {
@@ -5025,7 +5223,7 @@ type BlobIndexSize struct {
 
 func (x *BlobIndexSize) Reset() {
 	*x = BlobIndexSize{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[92]
+	mi := &file_actors_feature_files_files_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5037,7 +5235,7 @@ func (x *BlobIndexSize) String() string {
 func (*BlobIndexSize) ProtoMessage() {}
 
 func (x *BlobIndexSize) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[92]
+	mi := &file_actors_feature_files_files_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5050,7 +5248,7 @@ func (x *BlobIndexSize) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobIndexSize.ProtoReflect.Descriptor instead.
 func (*BlobIndexSize) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{92}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *BlobIndexSize) GetBytes() uint64 {
@@ -5212,9 +5410,17 @@ const file_actors_feature_files_files_proto_rawDesc = "" +
 	"\x13ReviewFilesResponse\"O\n" +
 	"\x10FileUsageRequest\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\x04R\aaccount\x12!\n" +
-	"\fcheck_tenant\x18\x02 \x01(\bR\vcheckTenant\")\n" +
+	"\fcheck_tenant\x18\x02 \x01(\bR\vcheckTenant\"P\n" +
 	"\x11FileUsageResponse\x12\x14\n" +
-	"\x05bytes\x18\x01 \x01(\x04R\x05bytes\".\n" +
+	"\x05bytes\x18\x01 \x01(\x04R\x05bytes\x12%\n" +
+	"\x0eevidence_bytes\x18\x02 \x01(\x04R\revidenceBytes\"U\n" +
+	"\x15ChargeEvidenceRequest\x12\x10\n" +
+	"\x03ref\x18\x01 \x01(\tR\x03ref\x12\x14\n" +
+	"\x05bytes\x18\x02 \x01(\x04R\x05bytes\x12\x14\n" +
+	"\x05ended\x18\x03 \x01(\bR\x05ended\"A\n" +
+	"\x14PurgeEvidenceRequest\x12\x17\n" +
+	"\acase_id\x18\x01 \x01(\x04R\x06caseId\x12\x10\n" +
+	"\x03ref\x18\x02 \x01(\tR\x03ref\".\n" +
 	"\x16ChargeFileOwnerRequest\x12\x14\n" +
 	"\x05bytes\x18\x01 \x01(\x12R\x05bytes\"/\n" +
 	"\x17ChargeFileTenantRequest\x12\x14\n" +
@@ -5250,16 +5456,18 @@ const file_actors_feature_files_files_proto_rawDesc = "" +
 	"\x03ref\x18\x02 \x01(\tR\x03ref\"E\n" +
 	"\x18ShareEvidenceFileRequest\x12\x17\n" +
 	"\acase_id\x18\x01 \x01(\x04R\x06caseId\x12\x10\n" +
-	"\x03ref\x18\x02 \x01(\tR\x03ref\"\x8a\x01\n" +
+	"\x03ref\x18\x02 \x01(\tR\x03ref\"\xa4\x01\n" +
 	"\x10ShareBlobRequest\x12\x17\n" +
 	"\acase_id\x18\x01 \x01(\x04R\x06caseId\x12\x10\n" +
 	"\x03ref\x18\x02 \x01(\tR\x03ref\x12\x18\n" +
 	"\acontent\x18\x03 \x01(\tR\acontent\x121\n" +
-	"\bmetadata\x18\x04 \x01(\v2\x15.kith.v1.FileMetadataR\bmetadata\"z\n" +
+	"\bmetadata\x18\x04 \x01(\v2\x15.kith.v1.FileMetadataR\bmetadata\x12\x18\n" +
+	"\aaccount\x18\x05 \x01(\x04R\aaccount\"\x94\x01\n" +
 	"\x19AttachEvidenceFileRequest\x12\x10\n" +
 	"\x03ref\x18\x01 \x01(\tR\x03ref\x12\x18\n" +
 	"\acontent\x18\x02 \x01(\tR\acontent\x121\n" +
-	"\bmetadata\x18\x03 \x01(\v2\x15.kith.v1.FileMetadataR\bmetadata\"\x13\n" +
+	"\bmetadata\x18\x03 \x01(\v2\x15.kith.v1.FileMetadataR\bmetadata\x12\x18\n" +
+	"\aaccount\x18\x04 \x01(\x04R\aaccount\"\x13\n" +
 	"\x11ShareFileResponse\"U\n" +
 	"\x13ReserveFilesRequest\x12\x12\n" +
 	"\x04refs\x18\x01 \x03(\tR\x04refs\x12\x14\n" +
@@ -5363,13 +5571,16 @@ const file_actors_feature_files_files_proto_rawDesc = "" +
 	"\tUPLOADING\x10\x00\x12\t\n" +
 	"\x05READY\x10\x01\x12\b\n" +
 	"\x04HELD\x10\x02\x12\v\n" +
-	"\aREFUSED\x10\x03:7\x9a\xb5\x183\b\xa0\x02\x1a\x1ato keep the files you send*\x05files0\x01@\x01J\x01\x06R\x02idX\x01\"\xd4\x01\n" +
+	"\aREFUSED\x10\x03:7\x9a\xb5\x183\b\xa0\x02\x1a\x1ato keep the files you send*\x05files0\x01@\x01J\x01\x06R\x02idX\x01\"\x81\x02\n" +
 	"\tFileSpace\x12\x14\n" +
 	"\x05bytes\x18\x01 \x01(\x04R\x05bytes\x12\x18\n" +
 	"\auploads\x18\x02 \x01(\rR\auploads\x12\x1d\n" +
 	"\alast_id\x18\x03 \x01(\x04B\x04\xb0\xb5\x18\x01R\x06lastId\x12!\n" +
 	"\tbot_bytes\x18\x04 \x01(\x04B\x04\xb0\xb5\x18\x01R\bbotBytes\x12\x1a\n" +
-	"\x05owner\x18\x05 \x01(\x04B\x04\xb0\xb5\x18\x01R\x05owner:9\x9a\xb5\x185\b\xa1\x02\x1a\x1dto enforce your storage limit*\vfiles/space0\x01@\x01X\x01\"\xac\x01\n" +
+	"\x05owner\x18\x05 \x01(\x04B\x04\xb0\xb5\x18\x01R\x05owner\x12+\n" +
+	"\x0eevidence_bytes\x18\x06 \x01(\x04B\x04\xb0\xb5\x18\x01R\revidenceBytes:9\x9a\xb5\x185\b\xa1\x02\x1a\x1dto enforce your storage limit*\vfiles/space0\x01@\x01X\x01\"b\n" +
+	"\x0eEvidenceCharge\x12\x1a\n" +
+	"\x05cases\x18\x01 \x01(\rB\x04\xb0\xb5\x18\x01R\x05cases:4\x9a\xb5\x180\b\xb2\a\x1a\x1dto enforce your storage limit0\x01@\x01J\x01\bR\x03refX\x01\"\xac\x01\n" +
 	"\fMessageFiles\x12\x12\n" +
 	"\x04refs\x18\x01 \x03(\tR\x04refs\x12\x14\n" +
 	"\x05until\x18\x02 \x01(\x03R\x05until\x12\x1a\n" +
@@ -5380,11 +5591,12 @@ const file_actors_feature_files_files_proto_rawDesc = "" +
 	"\x02at\x18\x01 \x01(\x03R\x02at\x12\x16\n" +
 	"\x06device\x18\x02 \x01(\tR\x06device:^\x9a\xb5\x18Z\b\xa3\x02\x1a0to stop view-once photos from being opened again*\x19conversations/<id>/opened0\x01@\x01J\x02\x01\x02X\x02\"c\n" +
 	"\n" +
-	"FileSender:U\x9a\xb5\x18Q\b\xa4\x02\x1aCto find messages containing your files when your account is deleted0\x01@\x01J\x01\x03X\x01\"\xd2\x01\n" +
+	"FileSender:U\x9a\xb5\x18Q\b\xa4\x02\x1aCto find messages containing your files when your account is deleted0\x01@\x01J\x01\x03X\x01\"\xec\x01\n" +
 	"\fEvidenceFile\x12\x18\n" +
 	"\aentries\x18\x01 \x01(\rR\aentries\x12\x18\n" +
 	"\acontent\x18\x02 \x01(\tR\acontent\x121\n" +
-	"\bmetadata\x18\x03 \x01(\v2\x15.kith.v1.FileMetadataR\bmetadata:[\x9a\xb5\x18W\b\xb0\a\x1aDto keep reported files as evidence, even if their owner deletes them0\x03@\x01J\x01\bR\x03refX\x01\"\xcc\x01\n" +
+	"\bmetadata\x18\x03 \x01(\v2\x15.kith.v1.FileMetadataR\bmetadata\x12\x18\n" +
+	"\aaccount\x18\x04 \x01(\x04R\aaccount:[\x9a\xb5\x18W\b\xb0\a\x1aDto keep reported files as evidence, even if their owner deletes them0\x03@\x01J\x01\bR\x03refX\x01\"\xcc\x01\n" +
 	"\vIndexedBlob\x12\x16\n" +
 	"\x06object\x18\x01 \x01(\tR\x06object\x12\x14\n" +
 	"\x05bytes\x18\x02 \x01(\x04R\x05bytes\x12\x14\n" +
@@ -5398,7 +5610,7 @@ const file_actors_feature_files_files_proto_rawDesc = "" +
 	"\n" +
 	"file_bytes\x18\x02 \x01(\x04R\tfileBytes\x12!\n" +
 	"\fupload_bytes\x18\x03 \x01(\x04R\vuploadBytes\x124\n" +
-	"\x16encrypted_upload_bytes\x18\x04 \x01(\x04R\x14encryptedUploadBytes:4\x9a\xb5\x180\b\xa6\x02\x1a%to enforce a tenant’s storage limit0\x03@\x01X\x012\xd0\x1d\n" +
+	"\x16encrypted_upload_bytes\x18\x04 \x01(\x04R\x14encryptedUploadBytes:4\x9a\xb5\x180\b\xa6\x02\x1a%to enforce a tenant’s storage limit0\x03@\x01X\x012\x92\x1f\n" +
 	"\x05Files\x12H\n" +
 	"\x05Begin\x12\x19.kith.v1.BeginFileRequest\x1a\x1a.kith.v1.BeginFileResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12`\n" +
 	"\x0fBeginAttachment\x12\x1f.kith.v1.BeginAttachmentRequest\x1a .kith.v1.BeginAttachmentResponse\"\n" +
@@ -5434,7 +5646,9 @@ const file_actors_feature_files_files_proto_rawDesc = "" +
 	"\bShareOwn\x12\x1c.kith.v1.ShareOwnFileRequest\x1a\x1a.kith.v1.ShareFileResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12\\\n" +
 	"\rShareEvidence\x12!.kith.v1.ShareEvidenceFileRequest\x1a\x1a.kith.v1.ShareFileResponse\"\f\x8a\xb5\x18\b\b\a(\x010\x01@\x01\x12P\n" +
 	"\tShareBlob\x12\x19.kith.v1.ShareBlobRequest\x1a\x1a.kith.v1.ShareFileResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12^\n" +
-	"\x0eAttachEvidence\x12\".kith.v1.AttachEvidenceFileRequest\x1a\x1a.kith.v1.ShareFileResponse\"\f\x8a\xb5\x18\b\b\a(\x010\x01@\x01\x12T\n" +
+	"\x0eAttachEvidence\x12\".kith.v1.AttachEvidenceFileRequest\x1a\x1a.kith.v1.ShareFileResponse\"\f\x8a\xb5\x18\b\b\a(\x010\x01@\x01\x12\\\n" +
+	"\x0eChargeEvidence\x12\x1e.kith.v1.ChargeEvidenceRequest\x1a\x1c.kith.v1.ChargeFilesResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12b\n" +
+	"\rPurgeEvidence\x12\x1d.kith.v1.PurgeEvidenceRequest\x1a\x1b.kith.v1.PurgeFilesResponse\"\x15\x8a\xb5\x18\x11\b\a\x12\acase_id(\x010\x01@\x01\x12T\n" +
 	"\aReserve\x12\x1c.kith.v1.ReserveFilesRequest\x1a\x1d.kith.v1.ReserveFilesResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12S\n" +
 	"\n" +
 	"DetachPage\x12\x1a.kith.v1.DetachPageRequest\x1a\x1b.kith.v1.DetachPageResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12]\n" +
@@ -5464,7 +5678,7 @@ func file_actors_feature_files_files_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_feature_files_files_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_actors_feature_files_files_proto_msgTypes = make([]protoimpl.MessageInfo, 93)
+var file_actors_feature_files_files_proto_msgTypes = make([]protoimpl.MessageInfo, 96)
 var file_actors_feature_files_files_proto_goTypes = []any{
 	(FileMetadata_Kind)(0),            // 0: kith.v1.FileMetadata.Kind
 	(OwnFile_State)(0),                // 1: kith.v1.OwnFile.State
@@ -5511,78 +5725,81 @@ var file_actors_feature_files_files_proto_goTypes = []any{
 	(*ReviewFilesResponse)(nil),       // 42: kith.v1.ReviewFilesResponse
 	(*FileUsageRequest)(nil),          // 43: kith.v1.FileUsageRequest
 	(*FileUsageResponse)(nil),         // 44: kith.v1.FileUsageResponse
-	(*ChargeFileOwnerRequest)(nil),    // 45: kith.v1.ChargeFileOwnerRequest
-	(*ChargeFileTenantRequest)(nil),   // 46: kith.v1.ChargeFileTenantRequest
-	(*ChargeFilesResponse)(nil),       // 47: kith.v1.ChargeFilesResponse
-	(*PurgeFilesRequest)(nil),         // 48: kith.v1.PurgeFilesRequest
-	(*PurgeFilesResponse)(nil),        // 49: kith.v1.PurgeFilesResponse
-	(*LocateFileRequest)(nil),         // 50: kith.v1.LocateFileRequest
-	(*LocateFileResponse)(nil),        // 51: kith.v1.LocateFileResponse
-	(*FindFileRequest)(nil),           // 52: kith.v1.FindFileRequest
-	(*CheckAttachmentRequest)(nil),    // 53: kith.v1.CheckAttachmentRequest
-	(*CheckAttachmentResponse)(nil),   // 54: kith.v1.CheckAttachmentResponse
-	(*FindEvidenceFileRequest)(nil),   // 55: kith.v1.FindEvidenceFileRequest
-	(*ShareOwnFileRequest)(nil),       // 56: kith.v1.ShareOwnFileRequest
-	(*ShareEvidenceFileRequest)(nil),  // 57: kith.v1.ShareEvidenceFileRequest
-	(*ShareBlobRequest)(nil),          // 58: kith.v1.ShareBlobRequest
-	(*AttachEvidenceFileRequest)(nil), // 59: kith.v1.AttachEvidenceFileRequest
-	(*ShareFileResponse)(nil),         // 60: kith.v1.ShareFileResponse
-	(*ReserveFilesRequest)(nil),       // 61: kith.v1.ReserveFilesRequest
-	(*ReserveFilesResponse)(nil),      // 62: kith.v1.ReserveFilesResponse
-	(*DetachPageRequest)(nil),         // 63: kith.v1.DetachPageRequest
-	(*DetachPageResponse)(nil),        // 64: kith.v1.DetachPageResponse
-	(*ForgetFilesPageRequest)(nil),    // 65: kith.v1.ForgetFilesPageRequest
-	(*ForgetFilesPageResponse)(nil),   // 66: kith.v1.ForgetFilesPageResponse
-	(*CloseOnceRequest)(nil),          // 67: kith.v1.CloseOnceRequest
-	(*CloseOnceResponse)(nil),         // 68: kith.v1.CloseOnceResponse
-	(*RetainBlobRequest)(nil),         // 69: kith.v1.RetainBlobRequest
-	(*RetainBlobResponse)(nil),        // 70: kith.v1.RetainBlobResponse
-	(*ReleaseBlobRequest)(nil),        // 71: kith.v1.ReleaseBlobRequest
-	(*ReleaseBlobResponse)(nil),       // 72: kith.v1.ReleaseBlobResponse
-	(*GetBlobRequest)(nil),            // 73: kith.v1.GetBlobRequest
-	(*GetBlobResponse)(nil),           // 74: kith.v1.GetBlobResponse
-	(*ObjectReplacement)(nil),         // 75: kith.v1.ObjectReplacement
-	(*ReplaceObjectRequest)(nil),      // 76: kith.v1.ReplaceObjectRequest
-	(*ReplacePartObjectRequest)(nil),  // 77: kith.v1.ReplacePartObjectRequest
-	(*ReplaceObjectResponse)(nil),     // 78: kith.v1.ReplaceObjectResponse
-	(*DiscardedRequest)(nil),          // 79: kith.v1.DiscardedRequest
-	(*DiscardedResponse)(nil),         // 80: kith.v1.DiscardedResponse
-	(*ObjectDeletedRequest)(nil),      // 81: kith.v1.ObjectDeletedRequest
-	(*ObjectDeletedResponse)(nil),     // 82: kith.v1.ObjectDeletedResponse
-	(*FileQuarantined)(nil),           // 83: kith.v1.FileQuarantined
-	(*ObjectDiscarded)(nil),           // 84: kith.v1.ObjectDiscarded
-	(*FileMetadata)(nil),              // 85: kith.v1.FileMetadata
-	(*OwnFile)(nil),                   // 86: kith.v1.OwnFile
-	(*FileSpace)(nil),                 // 87: kith.v1.FileSpace
-	(*MessageFiles)(nil),              // 88: kith.v1.MessageFiles
-	(*OpenedOnce)(nil),                // 89: kith.v1.OpenedOnce
-	(*FileSender)(nil),                // 90: kith.v1.FileSender
-	(*EvidenceFile)(nil),              // 91: kith.v1.EvidenceFile
-	(*IndexedBlob)(nil),               // 92: kith.v1.IndexedBlob
-	(*DiscardedObject)(nil),           // 93: kith.v1.DiscardedObject
-	(*BlobIndexSize)(nil),             // 94: kith.v1.BlobIndexSize
-	(*Event)(nil),                     // 95: kith.v1.Event
+	(*ChargeEvidenceRequest)(nil),     // 45: kith.v1.ChargeEvidenceRequest
+	(*PurgeEvidenceRequest)(nil),      // 46: kith.v1.PurgeEvidenceRequest
+	(*ChargeFileOwnerRequest)(nil),    // 47: kith.v1.ChargeFileOwnerRequest
+	(*ChargeFileTenantRequest)(nil),   // 48: kith.v1.ChargeFileTenantRequest
+	(*ChargeFilesResponse)(nil),       // 49: kith.v1.ChargeFilesResponse
+	(*PurgeFilesRequest)(nil),         // 50: kith.v1.PurgeFilesRequest
+	(*PurgeFilesResponse)(nil),        // 51: kith.v1.PurgeFilesResponse
+	(*LocateFileRequest)(nil),         // 52: kith.v1.LocateFileRequest
+	(*LocateFileResponse)(nil),        // 53: kith.v1.LocateFileResponse
+	(*FindFileRequest)(nil),           // 54: kith.v1.FindFileRequest
+	(*CheckAttachmentRequest)(nil),    // 55: kith.v1.CheckAttachmentRequest
+	(*CheckAttachmentResponse)(nil),   // 56: kith.v1.CheckAttachmentResponse
+	(*FindEvidenceFileRequest)(nil),   // 57: kith.v1.FindEvidenceFileRequest
+	(*ShareOwnFileRequest)(nil),       // 58: kith.v1.ShareOwnFileRequest
+	(*ShareEvidenceFileRequest)(nil),  // 59: kith.v1.ShareEvidenceFileRequest
+	(*ShareBlobRequest)(nil),          // 60: kith.v1.ShareBlobRequest
+	(*AttachEvidenceFileRequest)(nil), // 61: kith.v1.AttachEvidenceFileRequest
+	(*ShareFileResponse)(nil),         // 62: kith.v1.ShareFileResponse
+	(*ReserveFilesRequest)(nil),       // 63: kith.v1.ReserveFilesRequest
+	(*ReserveFilesResponse)(nil),      // 64: kith.v1.ReserveFilesResponse
+	(*DetachPageRequest)(nil),         // 65: kith.v1.DetachPageRequest
+	(*DetachPageResponse)(nil),        // 66: kith.v1.DetachPageResponse
+	(*ForgetFilesPageRequest)(nil),    // 67: kith.v1.ForgetFilesPageRequest
+	(*ForgetFilesPageResponse)(nil),   // 68: kith.v1.ForgetFilesPageResponse
+	(*CloseOnceRequest)(nil),          // 69: kith.v1.CloseOnceRequest
+	(*CloseOnceResponse)(nil),         // 70: kith.v1.CloseOnceResponse
+	(*RetainBlobRequest)(nil),         // 71: kith.v1.RetainBlobRequest
+	(*RetainBlobResponse)(nil),        // 72: kith.v1.RetainBlobResponse
+	(*ReleaseBlobRequest)(nil),        // 73: kith.v1.ReleaseBlobRequest
+	(*ReleaseBlobResponse)(nil),       // 74: kith.v1.ReleaseBlobResponse
+	(*GetBlobRequest)(nil),            // 75: kith.v1.GetBlobRequest
+	(*GetBlobResponse)(nil),           // 76: kith.v1.GetBlobResponse
+	(*ObjectReplacement)(nil),         // 77: kith.v1.ObjectReplacement
+	(*ReplaceObjectRequest)(nil),      // 78: kith.v1.ReplaceObjectRequest
+	(*ReplacePartObjectRequest)(nil),  // 79: kith.v1.ReplacePartObjectRequest
+	(*ReplaceObjectResponse)(nil),     // 80: kith.v1.ReplaceObjectResponse
+	(*DiscardedRequest)(nil),          // 81: kith.v1.DiscardedRequest
+	(*DiscardedResponse)(nil),         // 82: kith.v1.DiscardedResponse
+	(*ObjectDeletedRequest)(nil),      // 83: kith.v1.ObjectDeletedRequest
+	(*ObjectDeletedResponse)(nil),     // 84: kith.v1.ObjectDeletedResponse
+	(*FileQuarantined)(nil),           // 85: kith.v1.FileQuarantined
+	(*ObjectDiscarded)(nil),           // 86: kith.v1.ObjectDiscarded
+	(*FileMetadata)(nil),              // 87: kith.v1.FileMetadata
+	(*OwnFile)(nil),                   // 88: kith.v1.OwnFile
+	(*FileSpace)(nil),                 // 89: kith.v1.FileSpace
+	(*EvidenceCharge)(nil),            // 90: kith.v1.EvidenceCharge
+	(*MessageFiles)(nil),              // 91: kith.v1.MessageFiles
+	(*OpenedOnce)(nil),                // 92: kith.v1.OpenedOnce
+	(*FileSender)(nil),                // 93: kith.v1.FileSender
+	(*EvidenceFile)(nil),              // 94: kith.v1.EvidenceFile
+	(*IndexedBlob)(nil),               // 95: kith.v1.IndexedBlob
+	(*DiscardedObject)(nil),           // 96: kith.v1.DiscardedObject
+	(*BlobIndexSize)(nil),             // 97: kith.v1.BlobIndexSize
+	(*Event)(nil),                     // 98: kith.v1.Event
 }
 var file_actors_feature_files_files_proto_depIdxs = []int32{
 	8,  // 0: kith.v1.ListFilesResponse.files:type_name -> kith.v1.FileItem
 	1,  // 1: kith.v1.FileItem.state:type_name -> kith.v1.OwnFile.State
 	0,  // 2: kith.v1.FileItem.kind:type_name -> kith.v1.FileMetadata.Kind
 	11, // 3: kith.v1.LinkFileRequest.file:type_name -> kith.v1.FilePlace
-	95, // 4: kith.v1.SharedFilesResponse.events:type_name -> kith.v1.Event
-	86, // 5: kith.v1.UploadResponse.file:type_name -> kith.v1.OwnFile
-	85, // 6: kith.v1.FinishFileRequest.metadata:type_name -> kith.v1.FileMetadata
+	98, // 4: kith.v1.SharedFilesResponse.events:type_name -> kith.v1.Event
+	88, // 5: kith.v1.UploadResponse.file:type_name -> kith.v1.OwnFile
+	87, // 6: kith.v1.FinishFileRequest.metadata:type_name -> kith.v1.FileMetadata
 	8,  // 7: kith.v1.UnscannedResponse.file:type_name -> kith.v1.FileItem
-	86, // 8: kith.v1.DescribeFilesResponse.files:type_name -> kith.v1.OwnFile
+	88, // 8: kith.v1.DescribeFilesResponse.files:type_name -> kith.v1.OwnFile
 	11, // 9: kith.v1.LocateFileRequest.file:type_name -> kith.v1.FilePlace
-	85, // 10: kith.v1.LocateFileResponse.metadata:type_name -> kith.v1.FileMetadata
-	85, // 11: kith.v1.ShareBlobRequest.metadata:type_name -> kith.v1.FileMetadata
-	85, // 12: kith.v1.AttachEvidenceFileRequest.metadata:type_name -> kith.v1.FileMetadata
-	75, // 13: kith.v1.ReplaceObjectRequest.replacement:type_name -> kith.v1.ObjectReplacement
-	75, // 14: kith.v1.ReplacePartObjectRequest.replacement:type_name -> kith.v1.ObjectReplacement
+	87, // 10: kith.v1.LocateFileResponse.metadata:type_name -> kith.v1.FileMetadata
+	87, // 11: kith.v1.ShareBlobRequest.metadata:type_name -> kith.v1.FileMetadata
+	87, // 12: kith.v1.AttachEvidenceFileRequest.metadata:type_name -> kith.v1.FileMetadata
+	77, // 13: kith.v1.ReplaceObjectRequest.replacement:type_name -> kith.v1.ObjectReplacement
+	77, // 14: kith.v1.ReplacePartObjectRequest.replacement:type_name -> kith.v1.ObjectReplacement
 	0,  // 15: kith.v1.FileMetadata.kind:type_name -> kith.v1.FileMetadata.Kind
 	1,  // 16: kith.v1.OwnFile.state:type_name -> kith.v1.OwnFile.State
-	85, // 17: kith.v1.OwnFile.metadata:type_name -> kith.v1.FileMetadata
-	85, // 18: kith.v1.EvidenceFile.metadata:type_name -> kith.v1.FileMetadata
+	87, // 17: kith.v1.OwnFile.metadata:type_name -> kith.v1.FileMetadata
+	87, // 18: kith.v1.EvidenceFile.metadata:type_name -> kith.v1.FileMetadata
 	2,  // 19: kith.v1.Files.Begin:input_type -> kith.v1.BeginFileRequest
 	3,  // 20: kith.v1.Files.BeginAttachment:input_type -> kith.v1.BeginAttachmentRequest
 	6,  // 21: kith.v1.Files.List:input_type -> kith.v1.ListFilesRequest
@@ -5604,73 +5821,77 @@ var file_actors_feature_files_files_proto_depIdxs = []int32{
 	39, // 37: kith.v1.Files.Expire:input_type -> kith.v1.ExpireFileRequest
 	41, // 38: kith.v1.Files.Review:input_type -> kith.v1.ReviewFilesRequest
 	43, // 39: kith.v1.Files.Usage:input_type -> kith.v1.FileUsageRequest
-	45, // 40: kith.v1.Files.ChargeOwner:input_type -> kith.v1.ChargeFileOwnerRequest
-	46, // 41: kith.v1.Files.ChargeTenant:input_type -> kith.v1.ChargeFileTenantRequest
-	48, // 42: kith.v1.Files.Purge:input_type -> kith.v1.PurgeFilesRequest
-	50, // 43: kith.v1.Files.Locate:input_type -> kith.v1.LocateFileRequest
-	52, // 44: kith.v1.Files.Find:input_type -> kith.v1.FindFileRequest
-	53, // 45: kith.v1.Files.CheckAttachment:input_type -> kith.v1.CheckAttachmentRequest
-	55, // 46: kith.v1.Files.FindEvidence:input_type -> kith.v1.FindEvidenceFileRequest
-	56, // 47: kith.v1.Files.ShareOwn:input_type -> kith.v1.ShareOwnFileRequest
-	57, // 48: kith.v1.Files.ShareEvidence:input_type -> kith.v1.ShareEvidenceFileRequest
-	58, // 49: kith.v1.Files.ShareBlob:input_type -> kith.v1.ShareBlobRequest
-	59, // 50: kith.v1.Files.AttachEvidence:input_type -> kith.v1.AttachEvidenceFileRequest
-	61, // 51: kith.v1.Files.Reserve:input_type -> kith.v1.ReserveFilesRequest
-	63, // 52: kith.v1.Files.DetachPage:input_type -> kith.v1.DetachPageRequest
-	65, // 53: kith.v1.Files.ForgetPage:input_type -> kith.v1.ForgetFilesPageRequest
-	67, // 54: kith.v1.Files.CloseOnce:input_type -> kith.v1.CloseOnceRequest
-	69, // 55: kith.v1.Files.RetainBlob:input_type -> kith.v1.RetainBlobRequest
-	71, // 56: kith.v1.Files.ReleaseBlob:input_type -> kith.v1.ReleaseBlobRequest
-	73, // 57: kith.v1.Files.GetBlob:input_type -> kith.v1.GetBlobRequest
-	76, // 58: kith.v1.Files.ReplaceObject:input_type -> kith.v1.ReplaceObjectRequest
-	77, // 59: kith.v1.Files.ReplacePartObject:input_type -> kith.v1.ReplacePartObjectRequest
-	79, // 60: kith.v1.Files.Discarded:input_type -> kith.v1.DiscardedRequest
-	81, // 61: kith.v1.Files.Deleted:input_type -> kith.v1.ObjectDeletedRequest
-	4,  // 62: kith.v1.Files.Begin:output_type -> kith.v1.BeginFileResponse
-	5,  // 63: kith.v1.Files.BeginAttachment:output_type -> kith.v1.BeginAttachmentResponse
-	7,  // 64: kith.v1.Files.List:output_type -> kith.v1.ListFilesResponse
-	10, // 65: kith.v1.Files.Delete:output_type -> kith.v1.DeleteFileResponse
-	13, // 66: kith.v1.Files.Link:output_type -> kith.v1.LinkFileResponse
-	15, // 67: kith.v1.Files.Shared:output_type -> kith.v1.SharedFilesResponse
-	17, // 68: kith.v1.Files.Open:output_type -> kith.v1.OpenOnceResponse
-	19, // 69: kith.v1.Files.Openable:output_type -> kith.v1.OpenableResponse
-	21, // 70: kith.v1.Files.Upload:output_type -> kith.v1.UploadResponse
-	23, // 71: kith.v1.Files.Progress:output_type -> kith.v1.FileProgressResponse
-	25, // 72: kith.v1.Files.Finish:output_type -> kith.v1.FinishFileResponse
-	27, // 73: kith.v1.Files.Unscanned:output_type -> kith.v1.UnscannedResponse
-	29, // 74: kith.v1.Files.RecordScan:output_type -> kith.v1.RecordScanResponse
-	31, // 75: kith.v1.Files.Rescan:output_type -> kith.v1.RescanFileResponse
-	34, // 76: kith.v1.Files.Describe:output_type -> kith.v1.DescribeFilesResponse
-	34, // 77: kith.v1.Files.DescribeForApp:output_type -> kith.v1.DescribeFilesResponse
-	36, // 78: kith.v1.Files.Use:output_type -> kith.v1.UseFileResponse
-	38, // 79: kith.v1.Files.Copied:output_type -> kith.v1.FileCopiedResponse
-	40, // 80: kith.v1.Files.Expire:output_type -> kith.v1.ExpireFileResponse
-	42, // 81: kith.v1.Files.Review:output_type -> kith.v1.ReviewFilesResponse
-	44, // 82: kith.v1.Files.Usage:output_type -> kith.v1.FileUsageResponse
-	47, // 83: kith.v1.Files.ChargeOwner:output_type -> kith.v1.ChargeFilesResponse
-	47, // 84: kith.v1.Files.ChargeTenant:output_type -> kith.v1.ChargeFilesResponse
-	49, // 85: kith.v1.Files.Purge:output_type -> kith.v1.PurgeFilesResponse
-	51, // 86: kith.v1.Files.Locate:output_type -> kith.v1.LocateFileResponse
-	51, // 87: kith.v1.Files.Find:output_type -> kith.v1.LocateFileResponse
-	54, // 88: kith.v1.Files.CheckAttachment:output_type -> kith.v1.CheckAttachmentResponse
-	51, // 89: kith.v1.Files.FindEvidence:output_type -> kith.v1.LocateFileResponse
-	60, // 90: kith.v1.Files.ShareOwn:output_type -> kith.v1.ShareFileResponse
-	60, // 91: kith.v1.Files.ShareEvidence:output_type -> kith.v1.ShareFileResponse
-	60, // 92: kith.v1.Files.ShareBlob:output_type -> kith.v1.ShareFileResponse
-	60, // 93: kith.v1.Files.AttachEvidence:output_type -> kith.v1.ShareFileResponse
-	62, // 94: kith.v1.Files.Reserve:output_type -> kith.v1.ReserveFilesResponse
-	64, // 95: kith.v1.Files.DetachPage:output_type -> kith.v1.DetachPageResponse
-	66, // 96: kith.v1.Files.ForgetPage:output_type -> kith.v1.ForgetFilesPageResponse
-	68, // 97: kith.v1.Files.CloseOnce:output_type -> kith.v1.CloseOnceResponse
-	70, // 98: kith.v1.Files.RetainBlob:output_type -> kith.v1.RetainBlobResponse
-	72, // 99: kith.v1.Files.ReleaseBlob:output_type -> kith.v1.ReleaseBlobResponse
-	74, // 100: kith.v1.Files.GetBlob:output_type -> kith.v1.GetBlobResponse
-	78, // 101: kith.v1.Files.ReplaceObject:output_type -> kith.v1.ReplaceObjectResponse
-	78, // 102: kith.v1.Files.ReplacePartObject:output_type -> kith.v1.ReplaceObjectResponse
-	80, // 103: kith.v1.Files.Discarded:output_type -> kith.v1.DiscardedResponse
-	82, // 104: kith.v1.Files.Deleted:output_type -> kith.v1.ObjectDeletedResponse
-	62, // [62:105] is the sub-list for method output_type
-	19, // [19:62] is the sub-list for method input_type
+	47, // 40: kith.v1.Files.ChargeOwner:input_type -> kith.v1.ChargeFileOwnerRequest
+	48, // 41: kith.v1.Files.ChargeTenant:input_type -> kith.v1.ChargeFileTenantRequest
+	50, // 42: kith.v1.Files.Purge:input_type -> kith.v1.PurgeFilesRequest
+	52, // 43: kith.v1.Files.Locate:input_type -> kith.v1.LocateFileRequest
+	54, // 44: kith.v1.Files.Find:input_type -> kith.v1.FindFileRequest
+	55, // 45: kith.v1.Files.CheckAttachment:input_type -> kith.v1.CheckAttachmentRequest
+	57, // 46: kith.v1.Files.FindEvidence:input_type -> kith.v1.FindEvidenceFileRequest
+	58, // 47: kith.v1.Files.ShareOwn:input_type -> kith.v1.ShareOwnFileRequest
+	59, // 48: kith.v1.Files.ShareEvidence:input_type -> kith.v1.ShareEvidenceFileRequest
+	60, // 49: kith.v1.Files.ShareBlob:input_type -> kith.v1.ShareBlobRequest
+	61, // 50: kith.v1.Files.AttachEvidence:input_type -> kith.v1.AttachEvidenceFileRequest
+	45, // 51: kith.v1.Files.ChargeEvidence:input_type -> kith.v1.ChargeEvidenceRequest
+	46, // 52: kith.v1.Files.PurgeEvidence:input_type -> kith.v1.PurgeEvidenceRequest
+	63, // 53: kith.v1.Files.Reserve:input_type -> kith.v1.ReserveFilesRequest
+	65, // 54: kith.v1.Files.DetachPage:input_type -> kith.v1.DetachPageRequest
+	67, // 55: kith.v1.Files.ForgetPage:input_type -> kith.v1.ForgetFilesPageRequest
+	69, // 56: kith.v1.Files.CloseOnce:input_type -> kith.v1.CloseOnceRequest
+	71, // 57: kith.v1.Files.RetainBlob:input_type -> kith.v1.RetainBlobRequest
+	73, // 58: kith.v1.Files.ReleaseBlob:input_type -> kith.v1.ReleaseBlobRequest
+	75, // 59: kith.v1.Files.GetBlob:input_type -> kith.v1.GetBlobRequest
+	78, // 60: kith.v1.Files.ReplaceObject:input_type -> kith.v1.ReplaceObjectRequest
+	79, // 61: kith.v1.Files.ReplacePartObject:input_type -> kith.v1.ReplacePartObjectRequest
+	81, // 62: kith.v1.Files.Discarded:input_type -> kith.v1.DiscardedRequest
+	83, // 63: kith.v1.Files.Deleted:input_type -> kith.v1.ObjectDeletedRequest
+	4,  // 64: kith.v1.Files.Begin:output_type -> kith.v1.BeginFileResponse
+	5,  // 65: kith.v1.Files.BeginAttachment:output_type -> kith.v1.BeginAttachmentResponse
+	7,  // 66: kith.v1.Files.List:output_type -> kith.v1.ListFilesResponse
+	10, // 67: kith.v1.Files.Delete:output_type -> kith.v1.DeleteFileResponse
+	13, // 68: kith.v1.Files.Link:output_type -> kith.v1.LinkFileResponse
+	15, // 69: kith.v1.Files.Shared:output_type -> kith.v1.SharedFilesResponse
+	17, // 70: kith.v1.Files.Open:output_type -> kith.v1.OpenOnceResponse
+	19, // 71: kith.v1.Files.Openable:output_type -> kith.v1.OpenableResponse
+	21, // 72: kith.v1.Files.Upload:output_type -> kith.v1.UploadResponse
+	23, // 73: kith.v1.Files.Progress:output_type -> kith.v1.FileProgressResponse
+	25, // 74: kith.v1.Files.Finish:output_type -> kith.v1.FinishFileResponse
+	27, // 75: kith.v1.Files.Unscanned:output_type -> kith.v1.UnscannedResponse
+	29, // 76: kith.v1.Files.RecordScan:output_type -> kith.v1.RecordScanResponse
+	31, // 77: kith.v1.Files.Rescan:output_type -> kith.v1.RescanFileResponse
+	34, // 78: kith.v1.Files.Describe:output_type -> kith.v1.DescribeFilesResponse
+	34, // 79: kith.v1.Files.DescribeForApp:output_type -> kith.v1.DescribeFilesResponse
+	36, // 80: kith.v1.Files.Use:output_type -> kith.v1.UseFileResponse
+	38, // 81: kith.v1.Files.Copied:output_type -> kith.v1.FileCopiedResponse
+	40, // 82: kith.v1.Files.Expire:output_type -> kith.v1.ExpireFileResponse
+	42, // 83: kith.v1.Files.Review:output_type -> kith.v1.ReviewFilesResponse
+	44, // 84: kith.v1.Files.Usage:output_type -> kith.v1.FileUsageResponse
+	49, // 85: kith.v1.Files.ChargeOwner:output_type -> kith.v1.ChargeFilesResponse
+	49, // 86: kith.v1.Files.ChargeTenant:output_type -> kith.v1.ChargeFilesResponse
+	51, // 87: kith.v1.Files.Purge:output_type -> kith.v1.PurgeFilesResponse
+	53, // 88: kith.v1.Files.Locate:output_type -> kith.v1.LocateFileResponse
+	53, // 89: kith.v1.Files.Find:output_type -> kith.v1.LocateFileResponse
+	56, // 90: kith.v1.Files.CheckAttachment:output_type -> kith.v1.CheckAttachmentResponse
+	53, // 91: kith.v1.Files.FindEvidence:output_type -> kith.v1.LocateFileResponse
+	62, // 92: kith.v1.Files.ShareOwn:output_type -> kith.v1.ShareFileResponse
+	62, // 93: kith.v1.Files.ShareEvidence:output_type -> kith.v1.ShareFileResponse
+	62, // 94: kith.v1.Files.ShareBlob:output_type -> kith.v1.ShareFileResponse
+	62, // 95: kith.v1.Files.AttachEvidence:output_type -> kith.v1.ShareFileResponse
+	49, // 96: kith.v1.Files.ChargeEvidence:output_type -> kith.v1.ChargeFilesResponse
+	51, // 97: kith.v1.Files.PurgeEvidence:output_type -> kith.v1.PurgeFilesResponse
+	64, // 98: kith.v1.Files.Reserve:output_type -> kith.v1.ReserveFilesResponse
+	66, // 99: kith.v1.Files.DetachPage:output_type -> kith.v1.DetachPageResponse
+	68, // 100: kith.v1.Files.ForgetPage:output_type -> kith.v1.ForgetFilesPageResponse
+	70, // 101: kith.v1.Files.CloseOnce:output_type -> kith.v1.CloseOnceResponse
+	72, // 102: kith.v1.Files.RetainBlob:output_type -> kith.v1.RetainBlobResponse
+	74, // 103: kith.v1.Files.ReleaseBlob:output_type -> kith.v1.ReleaseBlobResponse
+	76, // 104: kith.v1.Files.GetBlob:output_type -> kith.v1.GetBlobResponse
+	80, // 105: kith.v1.Files.ReplaceObject:output_type -> kith.v1.ReplaceObjectResponse
+	80, // 106: kith.v1.Files.ReplacePartObject:output_type -> kith.v1.ReplaceObjectResponse
+	82, // 107: kith.v1.Files.Discarded:output_type -> kith.v1.DiscardedResponse
+	84, // 108: kith.v1.Files.Deleted:output_type -> kith.v1.ObjectDeletedResponse
+	64, // [64:109] is the sub-list for method output_type
+	19, // [19:64] is the sub-list for method input_type
 	19, // [19:19] is the sub-list for extension type_name
 	19, // [19:19] is the sub-list for extension extendee
 	0,  // [0:19] is the sub-list for field type_name
@@ -5689,7 +5910,7 @@ func file_actors_feature_files_files_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_files_files_proto_rawDesc), len(file_actors_feature_files_files_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   93,
+			NumMessages:   96,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

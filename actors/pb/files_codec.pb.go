@@ -375,6 +375,26 @@ func (m *FileUsageResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 func (m *FileUsageResponse) UnmarshalVT(b []byte) error  { return ProtoMerge(m, b) }
 func (m *FileUsageResponse) CloneVT() *FileUsageResponse { return ProtoClone(m).(*FileUsageResponse) }
 
+func (m *ChargeEvidenceRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *ChargeEvidenceRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ChargeEvidenceRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *ChargeEvidenceRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ChargeEvidenceRequest) CloneVT() *ChargeEvidenceRequest {
+	return ProtoClone(m).(*ChargeEvidenceRequest)
+}
+
+func (m *PurgeEvidenceRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *PurgeEvidenceRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *PurgeEvidenceRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *PurgeEvidenceRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *PurgeEvidenceRequest) CloneVT() *PurgeEvidenceRequest {
+	return ProtoClone(m).(*PurgeEvidenceRequest)
+}
+
 func (m *ChargeFileOwnerRequest) SizeVT() int                { return ProtoSize(m) }
 func (m *ChargeFileOwnerRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
 func (m *ChargeFileOwnerRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
@@ -760,6 +780,14 @@ func (m *FileSpace) MarshalVT() ([]byte, error)                   { return Proto
 func (m *FileSpace) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
 func (m *FileSpace) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
 func (m *FileSpace) CloneVT() *FileSpace                          { return ProtoClone(m).(*FileSpace) }
+
+func (m *EvidenceCharge) SizeVT() int                { return ProtoSize(m) }
+func (m *EvidenceCharge) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *EvidenceCharge) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *EvidenceCharge) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *EvidenceCharge) CloneVT() *EvidenceCharge   { return ProtoClone(m).(*EvidenceCharge) }
 
 func (m *MessageFiles) SizeVT() int                                  { return ProtoSize(m) }
 func (m *MessageFiles) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }

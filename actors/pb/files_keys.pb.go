@@ -22,6 +22,25 @@ func (OwnFileKey) TakeFrom(b Key) (k OwnFileKey, rest Key) {
 	return k, b
 }
 
+// EvidenceChargeKey is the key of a row of EvidenceCharge.
+type EvidenceChargeKey struct {
+	Ref string
+}
+
+// Row identifies the row type of this key. It always returns nil.
+func (EvidenceChargeKey) Row() *EvidenceCharge { return nil }
+
+// AppendTo appends the encoded key to b.
+func (k EvidenceChargeKey) AppendTo(b Key) Key {
+	return b.Str(k.Ref)
+}
+
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
+func (EvidenceChargeKey) TakeFrom(b Key) (k EvidenceChargeKey, rest Key) {
+	k.Ref, b = b.TakeStr()
+	return k, b
+}
+
 // MessageFilesKey is the key of a row of MessageFiles.
 type MessageFilesKey struct {
 	Seq uint64

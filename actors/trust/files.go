@@ -43,9 +43,23 @@ func releaseFiles(tx *entity.Tx, entry *pb.CaseEntry) {
 			continue
 		}
 		Files.Delete(tx, key)
-		if file.Content != "" {
-			tx.Tell(entity.Name(tx.Self().Tenant, pb.BlobIndexShard(file.Content)), &pb.ReleaseBlobRequest{Content: file.Content})
-		}
+		ReleaseBlob(tx, key.Ref, file)
+	}
+}
+
+// ReleaseBlob releases the case's reference to a file's blob, if it has one, and refunds the uploader.
+func ReleaseBlob(tx *entity.Tx, ref string, file *pb.EvidenceFile) {
+	if file.Content != "" {
+		tx.Tell(entity.Name(tx.Self().Tenant, pb.BlobIndexShard(file.Content)), &pb.ReleaseBlobRequest{Content: file.Content})
+		ChargeUploader(tx, ref, file, true)
+	}
+}
+
+// ChargeUploader tells a file's uploader that the case has begun or ended to keep the file.
+func ChargeUploader(tx *entity.Tx, ref string, file *pb.EvidenceFile, ended bool) {
+	if file.Account != 0 {
+		uploader := entity.Ref{Tenant: tx.Self().Tenant, Kind: pb.Kind_USER, ID: file.Account}
+		tx.Tell(uploader, &pb.ChargeEvidenceRequest{Ref: ref, Bytes: file.Metadata.GetBytes(), Ended: ended})
 	}
 }
 

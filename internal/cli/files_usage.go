@@ -52,9 +52,10 @@ func (c *FilesTopCmd) Execute(out io.Writer) error {
 		return []string{t.Name, humanize.IBytes(t.Bytes)}
 	})
 	fmt.Fprintf(out, "\nLargest accounts in %s:\n", u.Tenant)
-	err = errors.Join(err, printTable(out, u.Accounts, "none", "USER\tSIZE\tOF WHICH BOTS", func(a console.AccountFiles) []string {
-		return []string{printable(a.ID), humanize.IBytes(a.Bytes), humanize.IBytes(a.BotBytes)}
+	err = errors.Join(err, printTable(out, u.Accounts, "none", "USER\tSIZE\tOF WHICH BOTS\tEVIDENCE", func(a console.AccountFiles) []string {
+		return []string{printable(a.ID), humanize.IBytes(a.Bytes), humanize.IBytes(a.BotBytes), humanize.IBytes(a.EvidenceBytes)}
 	}))
+	fmt.Fprintf(out, "\nEvidence of reports in %s, including that of erased accounts: %s\n", u.Tenant, humanize.IBytes(u.EvidenceBytes))
 	fmt.Fprintf(out, "\nLargest encrypted files in %s, of %s in total:\n", u.Tenant, humanize.IBytes(u.EncryptedBytes))
 	return errors.Join(err, printTable(out, u.Encrypted, "none", "ID\tSIZE\tEXPIRES", func(f console.EncryptedFile) []string {
 		return []string{f.ID, humanize.IBytes(f.Bytes), f.Expires.Format(time.DateOnly)}
@@ -71,6 +72,7 @@ type FilesRemoveCmd struct {
 	Encrypted string `xor:"files" placeholder:"ID" help:"Remove one encrypted file."`
 	Oldest    string `name:"oldest-encrypted" xor:"files" placeholder:"SIZE" help:"Remove the oldest encrypted files, until this much is freed."`
 	Largest   string `name:"largest-encrypted" xor:"files" placeholder:"SIZE" help:"Remove the largest encrypted files, until this much is freed."`
+	Evidence  bool   `help:"With --user or --all, remove the files that cases keep as evidence instead."`
 	Yes       bool   `help:"Skip the confirmation prompt."`
 	JSON      bool   `name:"json" help:"Print the result as one line of JSON."`
 }
@@ -80,13 +82,15 @@ func (FilesRemoveCmd) Help() string {
 	return `Examples:
 
   kith files remove --user eve
+  kith files remove --user eve --evidence
   kith files remove --tenant acme --all
   kith files remove --encrypted 5f0c2a9be1d34c7788a1b2c3d4e5f607
   kith files remove --oldest-encrypted 10GiB --yes
 
 This cannot be undone, and is recorded in the audit log. Messages remain, but their files can no longer be
 downloaded. --user and --all include unfinished uploads, stickers and encrypted backups. They keep profile
-photos and the evidence of reports.`
+photos and the evidence of reports. --evidence removes only that evidence, even from open cases, but keeps
+files under a legal hold.`
 }
 
 // Run implements `kith files remove`.
@@ -115,7 +119,7 @@ func (c *FilesRemoveCmd) Execute(in io.Reader, out io.Writer) error {
 }
 
 func (c *FilesRemoveCmd) request() (req console.RemoveFilesRequest, err error) {
-	req = console.RemoveFilesRequest{Tenant: c.Tenant, User: c.User, All: c.All, EncryptedID: c.Encrypted}
+	req = console.RemoveFilesRequest{Tenant: c.Tenant, User: c.User, All: c.All, EncryptedID: c.Encrypted, Evidence: c.Evidence}
 	switch {
 	case c.Oldest != "":
 		req.Encrypted = "oldest"

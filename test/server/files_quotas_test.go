@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 
@@ -59,6 +60,98 @@ func TestFileQuota_HoldsForSimultaneousUploads(t *testing.T) {
 	}
 }
 
+func TestFileQuota_RefusedEncryptedUploadsTakeNothing(t *testing.T) {
+	t.Parallel()
+	for _, limit := range []string{"account_daily_write_bytes=8KiB", "file_quota_bytes=1MiB"} {
+		t.Run(limit, func(t *testing.T) {
+			t.Parallel()
+			s := startServer(t, t.TempDir(), "tenants.demo.policy."+limit)
+			eve := s.clientFor(t, "eve")
+			var admitted atomic.Int64
+			var all sync.WaitGroup
+			for range 8 {
+				all.Go(func() {
+					for range 24 {
+						if eve.post("EncryptedFiles.Begin", `{"bytes":1000000}`).StatusCode == 200 {
+							admitted.Add(1)
+						}
+					}
+				})
+			}
+			all.Wait()
+			s.AwaitSettled()
+			if admitted.Load() == 8*24 {
+				t.Fatal("no upload was refused")
+			}
+			want := fmt.Sprintf(`"encrypted_bytes":%d,`, admitted.Load()*1000000)
+			wantContains(t, "the usage", s.openConsole(t).request("/admin/files/usage", `{}`), want)
+		})
+	}
+}
+
+func TestFileQuota_CountsEvidence(t *testing.T) {
+	t.Parallel()
+	s := startServer(t, t.TempDir(), "tenants.demo.policy.file_quota_bytes=1MiB")
+	eve, bob := s.clientFor(t, "eve"), s.clientFor(t, "bob")
+	bob.call("Profiles.Change", `{"first_name":"Bob"}`)
+	chat := eve.call("Directs.Open", `{"request_id":"1","user_id":"bob"}`).Field("conversation_id")
+	bob.call("Messages.Send", `{"conversation_id":%s,"request_id":"1","content":{"text":{"text":"hi"}}}`, chat)
+	reportTwoFiles := func() {
+		for range 2 {
+			sent := eve.sendFile(chat, "file", eve.upload(randomBytes(600<<10), "name=evidence.bin"))
+			s.AwaitSettled()
+			bob.call("Reports.Send", `{"conversation_id":%s,"seq":%s,"reason":"SPAM"}`, chat, sent.seq)
+			s.AwaitSettled()
+			eve.call("Files.Delete", `{"ref":%q}`, sent.ref)
+			eve.call("Files.List", `{}`).WantNot(t, "used_bytes")
+		}
+	}
+	remove := func(cmd cli.FilesRemoveCmd, want string) {
+		t.Helper()
+		var out bytes.Buffer
+		cmd.AdminFlags, cmd.Yes = s.adminFlags(), true
+		must(t, cmd.Execute(nil, &out))
+		wantContains(t, "kith files remove", out.String(), want)
+		s.AwaitSettled()
+	}
+	reportTwoFiles()
+	eve.request("POST", "/v1/uploads", nil, "Upload-Length", "100").Want(t, 413, "file_quota_exceeded")
+	var out bytes.Buffer
+	must(t, (&cli.FilesTopCmd{AdminFlags: s.adminFlags()}).Execute(&out))
+	wantContains(t, "kith files top", strings.Join(strings.Fields(out.String()), " "), "eve 0 B 0 B 1.2 MiB", "erased accounts: 1.2 MiB")
+
+	remove(cli.FilesRemoveCmd{All: true}, "0 (0 B)")
+	remove(cli.FilesRemoveCmd{User: "bob", Evidence: true}, "0 (0 B)")
+	remove(cli.FilesRemoveCmd{User: "eve", Evidence: true}, "2 (1.2 MiB)")
+	s.awaitFileCount(t, 0)
+	wantContains(t, "the audit log", s.openConsole(t).request("/admin/audit", `{}`), "the evidence files that the account")
+
+	reportTwoFiles()
+	s.erase(t, "eve")
+	s.AwaitSettled()
+	remove(cli.FilesRemoveCmd{User: "eve", Evidence: true}, "2 (1.2 MiB)")
+	s.awaitFileCount(t, 0)
+}
+
+func TestFilesRemove_KeepsEvidenceUnderALegalHold(t *testing.T) {
+	t.Parallel()
+	s := startServer(t, t.TempDir())
+	bob := s.clientFor(t, "bob")
+	bob.call("Profiles.Change", `{"first_name":"Bob"}`)
+	for id, size := range map[string]int{"ann": 100, "eve": 200} {
+		sender := s.clientFor(t, id)
+		chat := sender.call("Directs.Open", `{"request_id":"1","user_id":"bob"}`).Field("conversation_id")
+		sent := sender.sendFile(chat, "file", sender.upload(randomBytes(size), "name=evidence.bin"))
+		s.AwaitSettled()
+		bob.call("Reports.Send", `{"conversation_id":%s,"seq":%s,"reason":"SPAM"}`, chat, sent.seq)
+	}
+	s.openLegalCase(t).decide(`"outcome":"HOLD"`)
+	s.AwaitSettled()
+	var out bytes.Buffer
+	must(t, (&cli.FilesRemoveCmd{AdminFlags: s.adminFlags(), All: true, Evidence: true, Yes: true}).Execute(nil, &out))
+	wantContains(t, "kith files remove", out.String(), "1 (200 B)")
+}
+
 func TestFileQuota_FollowsTheDisk(t *testing.T) {
 	t.Parallel()
 	const room = 3600 << 20 // The result is the same if other tests write or delete a gigabyte meanwhile.
@@ -108,7 +201,7 @@ func TestFilesRemove_FreesTheLargestConsumers(t *testing.T) {
 
 	var out bytes.Buffer
 	must(t, (&cli.FilesTopCmd{AdminFlags: s.adminFlags()}).Execute(&out))
-	wantContains(t, "kith files top", strings.Join(strings.Fields(out.String()), " "), "demo 250 KiB", "BOTS eve 200 KiB 0 B ann 82 KiB", chosen.id)
+	wantContains(t, "kith files top", strings.Join(strings.Fields(out.String()), " "), "demo 250 KiB", "EVIDENCE eve 200 KiB 0 B 0 B ann 82 KiB", chosen.id)
 
 	for _, step := range []struct {
 		cmd         cli.FilesRemoveCmd

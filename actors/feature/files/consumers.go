@@ -6,6 +6,7 @@ import (
 	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/actors/policy"
+	"kith/actors/trust"
 	"kith/actors/user"
 )
 
@@ -27,6 +28,8 @@ type Account struct {
 	Owner    uint64 // the number of a bot's owner, or 0
 	Bytes    uint64 // of its own files
 	BotBytes uint64 // of its bots' files
+
+	EvidenceBytes uint64 // of the files of both kinds that cases keep, including deleted ones
 }
 
 // Accounts calls yield for each of a tenant's users and bots that uses storage.
@@ -34,9 +37,9 @@ func Accounts(registry *entity.Registry, rows entity.Reader, t entity.Tenant, po
 	in := &inventory{registry: registry, rows: rows, policy: *pol}
 	return in.entities(t, pb.Kind_USER, func(ref entity.Ref) error {
 		return in.browse(ref, func(v *entity.View) {
-			if space, _ := spaces.Get(v); space.GetBytes()+space.GetBotBytes() > 0 {
+			if space, _ := spaces.Get(v); space.GetBytes()+space.GetBotBytes()+space.GetEvidenceBytes() > 0 {
 				account, _ := user.Accounts.Get(v)
-				yield(Account{ID: account.GetUserId(), Number: ref.ID, Owner: ownerOf(v), Bytes: space.Bytes, BotBytes: space.BotBytes})
+				yield(Account{ID: account.GetUserId(), Number: ref.ID, Owner: ownerOf(v), Bytes: space.Bytes, BotBytes: space.BotBytes, EvidenceBytes: space.EvidenceBytes})
 			}
 		})
 	})
@@ -60,4 +63,54 @@ func EncryptedFiles(registry *entity.Registry, rows entity.Reader, t entity.Tena
 		})
 	}
 	return err
+}
+
+// An EvidenceFile is a file that a case keeps.
+type EvidenceFile struct {
+	Case     uint64
+	Ref      string
+	Uploader uint64 // the number of a user or a bot
+	Account  uint64 // the number of the user who is charged, or 0
+	Bytes    uint64
+	Held     bool // whether its case, Uploader or Account is under a legal hold
+}
+
+// EvidenceFiles calls yield for each file of each of a tenant's cases.
+func EvidenceFiles(registry *entity.Registry, rows entity.Reader, t entity.Tenant, pol *policy.Policy, yield func(EvidenceFile)) error {
+	in := &inventory{registry: registry, rows: rows, policy: *pol}
+	held, err := in.legalHolds(t)
+	if err != nil {
+		return err
+	}
+	return in.entities(t, pb.Kind_CASE, func(ref entity.Ref) error {
+		var last pb.EvidenceFileKey
+		return in.pages(ref, func(v *entity.View) (_ []Object, more bool) {
+			left := inventoryBatch
+			for key, f := range trust.Files.ScanAfter(v, nil, last) {
+				if f.Content != "" {
+					uploader, _ := parseRef(v, key.Ref)
+					isHeld := held[uploader] || held[f.Account] || hasHold(v)
+					yield(EvidenceFile{Case: ref.ID, Ref: key.Ref, Uploader: uploader, Account: f.Account, Bytes: f.Metadata.GetBytes(), Held: isHeld})
+				}
+				last, left = key, left-1
+				if left == 0 {
+					break
+				}
+			}
+			return nil, left == 0
+		})
+	})
+}
+
+// legalHolds returns the numbers of a tenant's users who are under a legal hold.
+func (in *inventory) legalHolds(t entity.Tenant) (map[uint64]bool, error) {
+	held := map[uint64]bool{}
+	err := in.entities(t, pb.Kind_CASE, func(ref entity.Ref) error {
+		return in.browse(ref, func(v *entity.View) {
+			if c, _ := trust.Cases.Get(v); hasHold(v) {
+				held[entity.UserNumber(t, c.About)] = true
+			}
+		})
+	})
+	return held, err
 }

@@ -10,7 +10,7 @@ var (
 		"this server has run out of space for files; contact its administrator")
 	// ErrShareExceeded means that storage is short, and the rest is reserved for accounts or tenants that use less.
 	ErrShareExceeded = entity.DefineError(entity.TooLarge, "file_share_exceeded",
-		"the server is low on space, and this file would exceed your share of it; delete some files, or try again later")
+		"the server is low on space, and this file would exceed your share of it; try a smaller file, or try again later")
 	// errFileNotFound is the same for missing and inaccessible files, so that callers cannot probe
 	// which files exist.
 	errFileNotFound = entity.DefineError(entity.NotFound, "file_not_found",

@@ -1,6 +1,7 @@
 package files
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -8,6 +9,7 @@ import (
 	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/actors/trust"
+	"kith/actors/user"
 )
 
 // A case obtains its reference to a blob through three tells:
@@ -15,8 +17,10 @@ import (
 //	case → the file's owner, or the appealed case → blob index → case
 //
 // Tells are ordered only per pair of entities. On this route, the index counts the new reference before either
-// the previous holder or the case can release theirs. The owner's file and quota do not change, so the owner
-// cannot tell that it was reported.
+// the previous holder or the case can release theirs. The case then charges the uploader (decision 529).
+// The owner's file and visible usage do not change, so the owner cannot tell that it was reported.
+
+var evidenceCharges = entity.TableBy[pb.EvidenceChargeKey]()
 
 // shareOwn waits for a pending scan, so that reviewers never receive a file that the scanner rejects.
 func shareOwn(tx *entity.Tx, req *pb.ShareOwnFileRequest) (*pb.ShareFileResponse, error) {
@@ -25,14 +29,15 @@ func shareOwn(tx *entity.Tx, req *pb.ShareOwnFileRequest) (*pb.ShareFileResponse
 	case awaitsScan(tx, f):
 		tx.TellAtAnonymous(fmt.Append(nil, id, req.CaseId), tx.Now().Add(rescanDelay(tx, f)), req)
 	default:
-		tx.Tell(blobIndexOf(tx, f.Content), &pb.ShareBlobRequest{CaseId: req.CaseId, Ref: req.Ref, Content: f.Content, Metadata: f.Metadata})
+		account := cmp.Or(ownerOf(tx), tx.Self().ID)
+		tx.Tell(blobIndexOf(tx, f.Content), &pb.ShareBlobRequest{CaseId: req.CaseId, Ref: req.Ref, Content: f.Content, Metadata: f.Metadata, Account: account})
 	}
 	return &pb.ShareFileResponse{}, nil
 }
 
 func shareEvidence(tx *entity.Tx, req *pb.ShareEvidenceFileRequest) (*pb.ShareFileResponse, error) {
 	if f, _ := trust.Files.Get(tx, pb.EvidenceFileKey{Ref: req.Ref}); f.GetContent() != "" {
-		tx.Tell(blobIndexOf(tx, f.Content), &pb.ShareBlobRequest{CaseId: req.CaseId, Ref: req.Ref, Content: f.Content, Metadata: f.Metadata})
+		tx.Tell(blobIndexOf(tx, f.Content), &pb.ShareBlobRequest{CaseId: req.CaseId, Ref: req.Ref, Content: f.Content, Metadata: f.Metadata, Account: f.Account})
 	} else {
 		trust.RequestFile(tx, req.CaseId, req.Ref)
 	}
@@ -45,7 +50,7 @@ func shareBlob(tx *entity.Tx, req *pb.ShareBlobRequest) (*pb.ShareFileResponse, 
 		row.Files++
 		resize(tx, 0, int64(row.Bytes))
 		contents.Put(tx, key, row)
-		tx.Tell(entity.Case(tx.Self().Tenant, req.CaseId), &pb.AttachEvidenceFileRequest{Ref: req.Ref, Content: req.Content, Metadata: req.Metadata})
+		tx.Tell(entity.Case(tx.Self().Tenant, req.CaseId), &pb.AttachEvidenceFileRequest{Ref: req.Ref, Content: req.Content, Metadata: req.Metadata, Account: req.Account})
 	}
 	return &pb.ShareFileResponse{}, nil
 }
@@ -53,12 +58,56 @@ func shareBlob(tx *entity.Tx, req *pb.ShareBlobRequest) (*pb.ShareFileResponse, 
 func attachEvidence(tx *entity.Tx, req *pb.AttachEvidenceFileRequest) (*pb.ShareFileResponse, error) {
 	key := pb.EvidenceFileKey{Ref: req.Ref}
 	if f := trust.Files.Edit(tx, key); f.Entries > 0 && f.Content == "" {
-		f.Content, f.Metadata = req.Content, req.Metadata
+		f.Content, f.Metadata, f.Account = req.Content, req.Metadata, req.Account
 		trust.Files.Put(tx, key, f)
+		trust.ChargeUploader(tx, req.Ref, f, false)
 	} else { // The evidence was deleted in the meantime.
 		tx.Tell(blobIndexOf(tx, req.Content), &pb.ReleaseBlobRequest{Content: req.Content})
 	}
 	return &pb.ShareFileResponse{}, nil
+}
+
+// chargeEvidence counts a file once, however many cases keep it, so that reporters cannot multiply the charge.
+func chargeEvidence(tx *entity.Tx, req *pb.ChargeEvidenceRequest) (*pb.ChargeFilesResponse, error) {
+	key := pb.EvidenceChargeKey{Ref: req.Ref}
+	row, charged := evidenceCharges.Get(tx, key)
+	switch {
+	case user.IsErased(tx), req.Ended && !charged:
+	case !charged:
+		evidenceCharges.Put(tx, key, &pb.EvidenceCharge{Cases: 1})
+		resizeEvidence(tx, int64(req.Bytes))
+	case !req.Ended:
+		evidenceCharges.Put(tx, key, &pb.EvidenceCharge{Cases: row.Cases + 1})
+	case row.Cases > 1:
+		evidenceCharges.Put(tx, key, &pb.EvidenceCharge{Cases: row.Cases - 1})
+	default:
+		evidenceCharges.Delete(tx, key)
+		resizeEvidence(tx, -int64(req.Bytes))
+	}
+	return &pb.ChargeFilesResponse{}, nil
+}
+
+func resizeEvidence(tx *entity.Tx, change int64) {
+	space := spaces.Edit(tx)
+	space.EvidenceBytes = addClamped(space.EvidenceBytes, change)
+	spaces.Put(tx, space)
+}
+
+// purgeEvidence keeps the row, because the case's entries still name the file.
+func purgeEvidence(tx *entity.Tx, req *pb.PurgeEvidenceRequest) (*pb.PurgeFilesResponse, error) {
+	key := pb.EvidenceFileKey{Ref: req.Ref}
+	f, _ := trust.Files.Get(tx, key)
+	if f.GetContent() == "" || hasHold(tx) {
+		return &pb.PurgeFilesResponse{}, nil
+	}
+	trust.ReleaseBlob(tx, req.Ref, f)
+	trust.Files.Put(tx, key, &pb.EvidenceFile{Entries: f.Entries})
+	return &pb.PurgeFilesResponse{Files: 1, Bytes: f.Metadata.GetBytes()}, nil
+}
+
+func hasHold(v entity.Viewer) bool {
+	c, ok := trust.Cases.Get(v)
+	return ok && trust.HasHold(v, c)
 }
 
 func findEvidence(v *entity.View, req *pb.FindEvidenceFileRequest) (*pb.LocateFileResponse, error) {

@@ -80,6 +80,8 @@ var Feature = entity.Feature{Name: "files", Parts: []entity.Part{
 	entity.Command(shareEvidence),
 	entity.Command(shareBlob),
 	entity.Command(attachEvidence),
+	entity.Command(chargeEvidence),
+	entity.Command(purgeEvidence),
 	entity.Query(findEvidence),
 
 	entity.Command(admitEncrypted),

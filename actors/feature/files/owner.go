@@ -142,11 +142,11 @@ func list(v *entity.View, req *pb.ListFilesRequest) (*pb.ListFilesResponse, erro
 	if err != nil {
 		return nil, err
 	}
-	used, err := accountBytes(v)
+	used, err := accountUsage(v)
 	if err != nil {
 		return nil, err
 	}
-	resp := &pb.ListFilesResponse{UsedBytes: used, QuotaBytes: uint64(user.Limit(v, quotaBytes)), MaxFileBytes: uint64(user.Limit(v, maxFileBytes))}
+	resp := &pb.ListFilesResponse{UsedBytes: used.Bytes, QuotaBytes: uint64(user.Limit(v, quotaBytes)), MaxFileBytes: uint64(user.Limit(v, maxFileBytes))}
 	resp.Files, resp.Cursor = entity.TakePage(func(yield func(uint64, *pb.FileItem) bool) {
 		for key, f := range user.Files.ScanBefore(v, pb.OwnFileKey{Id: cmp.Or(before, math.MaxUint64)}) {
 			if !yield(key.Id, itemOf(refOf(v, v.Self().ID, key.Id), f)) {

@@ -22,33 +22,45 @@ const (
 
 // chargeUpload checks a new upload against the account's and the tenant's quotas, and charges the daily budget.
 func chargeUpload(tx *entity.Tx, bytes uint64) error {
-	held, err := accountBytes(tx)
+	used, err := accountUsage(tx)
 	if err != nil {
 		return err
 	}
 	weight, quota := max(minWeight, bytes), user.Limit(tx, quotaBytes)
-	if held+weight > uint64(quota) && !usesTenantQuota(tx) {
+	// Evidence has a quota of its own. If it reduced the room for files, a user could measure it and so detect a report.
+	if (used.Bytes+weight > uint64(quota) || used.EvidenceBytes >= uint64(quota)) && !usesTenantQuota(tx) {
 		return errFileQuotaExceeded.With(quota / mib).WithRetryAfter(RetryAfter)
 	}
 	if err := tx.ChargeUpload(int64(weight)); err != nil {
 		return err
 	}
-	return requireTenantRoom(tx, held, bytes)
+	return requireTenantRoom(tx, HeldBytes(used), bytes)
 }
 
 // usesTenantQuota reports whether tenant_file_bytes replaces the caller's own quota, because the caller
 // uploads for the whole app.
 func usesTenantQuota(v entity.Viewer) bool { return v.Caller().IsApp() && tenantBytes.Of(v) > 0 }
 
-// accountBytes returns the storage that counts toward this user's quota. For a bot, that is its owner's storage.
-func accountBytes(v entity.Viewer) (uint64, error) {
-	space, _ := spaces.Get(v)
+// HeldBytes returns what counts toward an account's share. It is not the sum, because a file can be in both counters.
+func HeldBytes(used *pb.FileUsageResponse) uint64 {
+	return max(used.GetBytes(), used.GetEvidenceBytes())
+}
+
+// accountUsage returns the storage that counts toward this user's quota. For a bot, that is its owner's storage.
+func accountUsage(v entity.Viewer) (*pb.FileUsageResponse, error) {
+	own := ownUsage(v)
 	owner := ownerOf(v)
 	if owner == 0 {
-		return space.GetBytes() + space.GetBotBytes(), nil
+		return own, nil
 	}
 	used, err := entity.Ask[*pb.FileUsageResponse](v, &pb.FileUsageRequest{Account: owner})
-	return max(used.GetBytes(), space.GetBytes()), err // The bot's latest tells may not have arrived.
+	bytes := max(used.GetBytes(), own.Bytes) // The bot's latest tells may not have arrived.
+	return &pb.FileUsageResponse{Bytes: bytes, EvidenceBytes: used.GetEvidenceBytes()}, err
+}
+
+func ownUsage(v entity.Viewer) *pb.FileUsageResponse {
+	space, _ := spaces.Get(v)
+	return &pb.FileUsageResponse{Bytes: space.GetBytes() + space.GetBotBytes(), EvidenceBytes: space.GetEvidenceBytes()}
 }
 
 // ownerOf returns the number of this bot's owner, or 0 if this is a user or a bot of the operator.
@@ -66,8 +78,7 @@ func usage(v *entity.View, req *pb.FileUsageRequest) (*pb.FileUsageResponse, err
 			return nil, err
 		}
 	}
-	space, _ := spaces.Get(v)
-	return &pb.FileUsageResponse{Bytes: space.GetBytes() + space.GetBotBytes()}, nil
+	return ownUsage(v), nil
 }
 
 // resizeSpace adds change to space.Bytes, and stores space. A bot also charges its owner.

@@ -33,6 +33,7 @@ type FileUsage struct {
 	// The remaining fields describe one tenant.
 	Tenant         string          `json:"tenant"`
 	Accounts       []AccountFiles  `json:"accounts"`
+	EvidenceBytes  uint64          `json:"evidence_bytes"` // includes the uploads of erased accounts
 	EncryptedBytes uint64          `json:"encrypted_bytes"`
 	Encrypted      []EncryptedFile `json:"encrypted"`
 }
@@ -48,7 +49,12 @@ type AccountFiles struct {
 	ID       string `json:"id"`
 	Bytes    uint64 `json:"bytes"` // includes BotBytes
 	BotBytes uint64 `json:"bot_bytes"`
+
+	// EvidenceBytes is the size of the reported files that cases keep. Those not yet deleted are also in Bytes.
+	EvidenceBytes uint64 `json:"evidence_bytes"`
 }
+
+func (a AccountFiles) heldBytes() uint64 { return max(a.Bytes, a.EvidenceBytes) }
 
 // An EncryptedFile is an attachment of an encrypted chat.
 type EncryptedFile struct {
@@ -65,6 +71,9 @@ type RemoveFilesRequest struct {
 	EncryptedID string `json:"encrypted_id,omitempty"` // one encrypted file
 	Encrypted   string `json:"encrypted,omitempty"`    // "oldest" or "largest": encrypted files in that order, until Bytes are removed
 	Bytes       uint64 `json:"bytes,omitempty"`
+
+	// Evidence makes User or All remove the copies that cases keep, instead of the accounts' own files.
+	Evidence bool `json:"evidence,omitempty"`
 }
 
 // RemovedFiles is the response of POST /admin/files/remove.
@@ -115,16 +124,23 @@ func (c *Console) fileUsage(operator string, req FileUsageRequest) (u FileUsage,
 	if err := t.auditView("user.list", "", "by storage use"); err != nil {
 		return u, err
 	}
-	accounts := topList[AccountFiles]{limit: maxConsumers, compare: func(a, b AccountFiles) int { return cmp.Compare(b.Bytes, a.Bytes) }}
+	accounts := topList[AccountFiles]{limit: maxConsumers, compare: func(a, b AccountFiles) int { return cmp.Compare(b.heldBytes(), a.heldBytes()) }}
 	err = t.scanAccounts(func(a files.Account) {
 		if a.Owner == 0 {
-			accounts.add(AccountFiles{a.ID, a.Bytes + a.BotBytes, a.BotBytes})
+			accounts.add(AccountFiles{a.ID, a.Bytes + a.BotBytes, a.BotBytes, a.EvidenceBytes})
 		}
 	})
 	largest := topList[EncryptedFile]{limit: maxConsumers, compare: encryptedOrders["largest"]}
 	err = errors.Join(err, t.scanEncrypted(func(f EncryptedFile) {
 		u.EncryptedBytes += f.Bytes
 		largest.add(f)
+	}))
+	seen := map[string]bool{}
+	err = errors.Join(err, t.scanEvidence(func(f files.EvidenceFile) {
+		if !seen[f.Ref] {
+			seen[f.Ref] = true
+			u.EvidenceBytes += f.Bytes
+		}
 	}))
 	u.Tenant, u.Accounts, u.Encrypted = t.name, accounts.sorted(), largest.sorted()
 	return u, err
@@ -150,6 +166,11 @@ func (t tenant) scanAccounts(yield func(files.Account)) error {
 	return errors.Join(files.Accounts(t.Host.Registry, rows, t.number, t.policy, yield), rows.Close())
 }
 
+func (t tenant) scanEvidence(yield func(files.EvidenceFile)) error {
+	rows := t.Host.ClusterView()
+	return errors.Join(files.EvidenceFiles(t.Host.Registry, rows, t.number, t.policy, yield), rows.Close())
+}
+
 func (t tenant) scanEncrypted(yield func(EncryptedFile)) error {
 	rows := t.Host.ClusterView()
 	err := files.EncryptedFiles(t.Host.Registry, rows, t.number, t.policy, func(id string, f *pb.EncryptedFile) {
@@ -167,7 +188,7 @@ func (c *Console) removeFiles(operator string, req RemoveFilesRequest) (removed 
 	if err != nil {
 		return removed, err
 	}
-	if req.User != "" {
+	if req.User != "" && !req.Evidence { // Evidence outlives its uploader's account.
 		if _, err := t.withDevices(req.User); err != nil {
 			return removed, err
 		}
@@ -176,6 +197,9 @@ func (c *Console) removeFiles(operator string, req RemoveFilesRequest) (removed 
 		return removed, err
 	}
 	switch {
+	case req.Evidence:
+		number := entity.UserNumber(t.number, req.User)
+		err = t.purgeEvidence(&removed, func(f files.EvidenceFile) bool { return req.All || f.Account == number || f.Uploader == number })
 	case req.User != "":
 		number := entity.UserNumber(t.number, req.User)
 		err = t.purgeAccounts(&removed, func(a files.Account) bool { return a.Number == number || a.Owner == number })
@@ -196,7 +220,11 @@ func (c *Console) removeFiles(operator string, req RemoveFilesRequest) (removed 
 // describe validates r, and returns the detail of its audit entry. That omits a file's ID, which authorizes downloads.
 func (r RemoveFilesRequest) describe() (string, error) {
 	switch r {
-	case RemoveFilesRequest{Tenant: r.Tenant}:
+	case RemoveFilesRequest{Tenant: r.Tenant}, RemoveFilesRequest{Tenant: r.Tenant, Evidence: true}:
+	case RemoveFilesRequest{Tenant: r.Tenant, User: r.User, Evidence: true}:
+		return "the evidence files that the account and its bots uploaded", nil
+	case RemoveFilesRequest{Tenant: r.Tenant, All: true, Evidence: true}:
+		return "all evidence files of the tenant", nil
 	case RemoveFilesRequest{Tenant: r.Tenant, User: r.User}:
 		return "all files of the account and its bots", nil
 	case RemoveFilesRequest{Tenant: r.Tenant, All: true}:
@@ -208,7 +236,7 @@ func (r RemoveFilesRequest) describe() (string, error) {
 			return fmt.Sprintf("%d bytes of the %s encrypted files", r.Bytes, r.Encrypted), nil
 		}
 	}
-	return "", entity.ErrFieldInvalid.With("request", `must have exactly one of user, all, encrypted_id, or encrypted ("oldest" or "largest") with bytes`)
+	return "", entity.ErrFieldInvalid.With("request", `must have exactly one of user, all, encrypted_id, or encrypted ("oldest" or "largest") with bytes; evidence requires user or all`)
 }
 
 // purgeAccounts removes the files of the selected accounts.
@@ -229,6 +257,28 @@ func (t tenant) purgeAccounts(removed *RemovedFiles, selected func(files.Account
 		}
 	}
 	return err
+}
+
+// purgeEvidence removes the selected files from their cases, except files under a legal hold.
+func (t tenant) purgeEvidence(removed *RemovedFiles, selected func(files.EvidenceFile) bool) error {
+	var all []files.EvidenceFile
+	err := t.scanEvidence(func(f files.EvidenceFile) {
+		if !f.Held && selected(f) {
+			all = append(all, f)
+		}
+	})
+	if err != nil {
+		return err
+	}
+	for _, f := range all {
+		purged, err := callAsServer[*pb.PurgeFilesResponse](t, &pb.PurgeEvidenceRequest{CaseId: f.Case, Ref: f.Ref})
+		if err != nil {
+			return err
+		}
+		removed.Files += uint64(purged.Files)
+		removed.Bytes += purged.Bytes
+	}
+	return nil
 }
 
 // removeEncrypted removes the selected encrypted files in the given order. It calls selected again just before each removal.

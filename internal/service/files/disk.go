@@ -22,7 +22,7 @@ type consumer struct {
 	party     limiter.Party
 	developer uint64 // 0 if the operator owns the tenant
 	isApp     bool   // the account holds the files of a whole app
-	quotaUsed int64  // the account's files and declared uploads; 0 with S3, where they are not on the disk
+	quotaUsed int64  // the account's files and declared uploads, or its evidence; 0 with S3, where they are not on the disk
 }
 
 // consumerOf looks up the account that pays for who's uploads. If uploader is not 0, it pays instead.
@@ -34,7 +34,7 @@ func (s *Service) consumerOf(who entity.Caller, uploader uint64, checkTenant boo
 	}
 	used, err := call[*pb.FileUsageResponse](s, who, &pb.FileUsageRequest{Account: c.party.Account, CheckTenant: checkTenant})
 	if s.StoredBytes != nil {
-		c.quotaUsed = int64(used.GetBytes())
+		c.quotaUsed = int64(feature.HeldBytes(used))
 	}
 	return c, err
 }
@@ -71,9 +71,10 @@ func (s *Service) requireShare(c consumer, more uint64) error {
 // fits reports whether c stays within its share of the disk after it writes more bytes.
 func fits(c consumer, held holdings, room, more int64) bool {
 	share := limiter.Share{Held: held.all + more, Room: room - more}
-	tenant := held.tenant + more
+	tenant, fraction := held.tenant+more, limiter.Half
 	if c.developer != 0 {
-		share = share.Divide(held.developer+more, limiter.Half).Divide(tenant, limiter.ThreeQuarters)
+		// A developer's apps are not a level of their own, because the fractions and reserves of all levels multiply.
+		share, fraction = share.Divide(held.developer+more, limiter.Half), limiter.ThreeQuarters
 	} else if last := (share.Held + share.Room) / lastPart; held.tenant < held.all && tenant > last {
 		// A tenant of the operator is often the only busy one, so it gets nearly the whole disk.
 		share.Room = max(0, share.Room-last)
@@ -89,7 +90,7 @@ func fits(c consumer, held holdings, room, more int64) bool {
 	case c.isApp:
 		share = share.Divide(account, limiter.Whole)
 	default:
-		share = share.Divide(account, limiter.Half)
+		share = share.Divide(account, fraction)
 	}
 	return share.Room > 0
 }

@@ -50,6 +50,7 @@ func TestDisk_LargestConsumerIsRefusedFirst(t *testing.T) {
 		{"another tenant of the operator", 0, []entity.Tenant{2}, 1000, diskBytes * 15 / 16, accountOf(0, 1, 1)},
 		{"five apps, against the operator", 7, []entity.Tenant{11, 12, 13, 14, 15}, 100, diskBytes * 3 / 8, accountOf(0, 1, 1)},
 		{"five apps, against a developer", 7, []entity.Tenant{11, 12, 13, 14, 15}, 100, diskBytes * 3 / 8, accountOf(8, 21, 1)},
+		{"25 accounts of an app, against its other users", 7, []entity.Tenant{11}, 25, diskBytes * 3 / 8, accountOf(7, 11, 1)},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			d := newFakeDisk(diskBytes)
@@ -70,6 +71,22 @@ func TestDisk_LargestConsumerIsRefusedFirst(t *testing.T) {
 				t.Errorf("a photo of another user is refused, with %d MiB free", d.room/mib)
 			}
 		})
+	}
+}
+
+func TestDisk_SmallUserOfAnAppPassesWhileOthersAreRefused(t *testing.T) {
+	d := newFakeDisk(659 * mib)
+	d.add(accountOf(0, 1, 100), 550*mib)
+	d.add(accountOf(7, 11, 100), 280*mib)
+	for _, large := range []consumer{accountOf(0, 1, 100), accountOf(7, 11, 100)} {
+		if d.write(large, 10*mib) {
+			t.Errorf("the large consumer %v is not refused", large.party)
+		}
+	}
+	for held := 0; held < 80; held += 5 {
+		if !d.write(accountOf(8, 21, 1), 5*mib) {
+			t.Fatalf("a user with %d MiB is refused, with %d MiB free", held, d.room/mib)
+		}
 	}
 }
 

@@ -50,6 +50,9 @@ func (s *Service) beginEncrypted(who entity.Caller, req *pb.BeginEncryptedFileRe
 	created, err := call[*pb.CreateEncryptedFileResponse](s, who, &pb.AdmitEncryptedFileRequest{Id: id, Bytes: req.Bytes, DeleteToken: token})
 	if err != nil {
 		s.ObserveBegin(&pb.BeginFileRequest{}, err)
+		// Admit can fail after it has created the row, for example if a simultaneous call has taken the rest of the
+		// quota. No account pays for such a row. If this removal fails too, the row expires after upload_ttl.
+		_, _ = s.deleteEncrypted(who.Tenant, &pb.DeleteEncryptedFileRequest{Id: id, DeleteToken: token})
 		return nil, err
 	}
 	return &pb.BeginEncryptedFileResponse{Id: id, DeleteToken: token, ExpiresAt: created.ExpiresAt}, nil

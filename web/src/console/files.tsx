@@ -1,5 +1,6 @@
 // The files page: the largest consumers of file storage.
 
+import { useEffect } from 'preact/hooks';
 import { apiRequest, noPolling, tenant, useQuery } from './api.ts';
 import { formatBytes, formatDay, formatNumber } from './metrics.ts';
 import { Card, confirmation, Page, PropertyList, showToast, Table, UserLink } from './components.tsx';
@@ -7,18 +8,27 @@ import { Card, confirmation, Page, PropertyList, showToast, Table, UserLink } fr
 /** Sizes are in bytes, and each list starts with its largest item. */
 interface FileUsage {
   free_bytes: number;
+  tenant: string;
   tenants: { name: string; bytes: number }[];
-  accounts: { id: string; bytes: number; bot_bytes: number }[];
+  accounts: { id: string; bytes: number; bot_bytes: number; evidence_bytes: number }[];
+  evidence_bytes: number;
   encrypted_bytes: number;
   encrypted: { id: string; bytes: number; expires: string }[];
 }
 
 const kept = 'Messages, profile photos and the evidence of reports are kept. This can’t be undone.';
+const evidenceWarning =
+  'Reviewers lose these files, even in open cases. Files under a legal hold are kept. This can’t be undone.';
 const megabyte = 1e6;
 
 /** Files does not poll, because each request scans the tenant's accounts and is audited. */
 export function Files() {
-  const asked = useQuery<FileUsage>('files/usage', { tenant: tenant.value }, noPolling);
+  // If the address names no tenant, the server picks the largest.
+  const asked = useQuery<FileUsage>('files/usage', { tenant: location.search.slice(1) }, noPolling);
+  const largest = asked.answer?.tenant;
+  useEffect(() => {
+    if (largest && largest !== tenant.value) location.replace(`?${largest}#/files`);
+  }, [largest]);
   const remove = (which: object) =>
     void apiRequest<{ files: number; bytes: number }>('files/remove', { tenant: tenant.value, ...which })
       .then(
@@ -61,12 +71,13 @@ export function Files() {
       says="The largest consumers of file storage. Sizes include unfinished uploads and encrypted files. Removals are recorded in the audit log."
       asked={asked}
     >
-      {({ free_bytes, tenants, accounts, encrypted_bytes, encrypted }) => (
+      {({ free_bytes, tenants, accounts, evidence_bytes, encrypted_bytes, encrypted }) => (
         <>
           <PropertyList
             all={{
               'Free for files': formatBytes(free_bytes),
               [`Encrypted files in ${tenant.value}`]: formatBytes(encrypted_bytes),
+              [`Evidence in ${tenant.value}`]: formatBytes(evidence_bytes),
             }}
           />
           <Card title="Largest tenants">
@@ -102,6 +113,27 @@ export function Files() {
               ]}
             />
           </Card>
+          {evidence_bytes > 0 && (
+            <Card title={`Evidence of reports in ${tenant.value}`}>
+              <Table
+                of="Evidence by uploader"
+                rows={[...accounts.filter((a) => a.evidence_bytes > 0), { id: '', evidence_bytes }]}
+                none={['box', 'No evidence.']}
+                columns={[
+                  ['Uploader', (a) => (a.id ? <UserLink id={a.id} /> : 'Everyone')],
+                  ['Size', (a) => formatBytes(a.evidence_bytes), 'num'],
+                  [
+                    '',
+                    (a) =>
+                      removeButton(`Remove the evidence that ${a.id || 'anyone'} uploaded?`, evidenceWarning, {
+                        evidence: true,
+                        ...(a.id ? { user: a.id } : { all: true }),
+                      }),
+                  ],
+                ]}
+              />
+            </Card>
+          )}
           <Card title={`Largest encrypted files in ${tenant.value}`}>
             <Table
               of="Largest encrypted files"
