@@ -1,1 +1,0 @@
-import{t as e}from"./web-P3EUXK4w.js";e();
