@@ -198,6 +198,9 @@ func TestPassword_ReservesCapacityForKnownDevices(t *testing.T) {
 	ann.finish(signUp(gardener))
 	pools := fx.Tenants.Limiter().Pools()
 	hashing := pools[slices.IndexFunc(pools, func(p *limiter.Pool) bool { return p.Stats().Name == "password_hashing" })]
+	for hashing.Stats().Used > 0 { // The sign-up keeps its core for the idle half of the duty cycle.
+		time.Sleep(time.Millisecond)
+	}
 	for i := range uint64(hashing.Stats().Capacity) {
 		_, _ = hashing.Take(limiter.Party{Tenant: 1, Account: 1 + i, Anonymous: true}, 1) // Most of the networks get nothing.
 	}
