@@ -37,8 +37,8 @@ type File interface {
 // device details, titles, recording times, and the samples of subtitle and metadata tracks. The file size
 // does not change. Files in other formats, and files rejected with ErrUncleanable, are left untouched.
 //
-// InPlace is idempotent, and can be rerun after an interruption. The caller must sync f. worked is how
-// long the call occupied a core, and is set even on error.
+// InPlace is idempotent, and can be rerun after an interruption. The caller must sync f. worked is the
+// CPU time of the call, and is set even on error.
 func (c *Cleaner) InPlace(ctx context.Context, f File) (worked time.Duration, err error) {
 	if worked, err = c.cleanInPlace(ctx, f, usualShare); !errors.Is(err, ErrUncleanable) {
 		return worked, err
@@ -55,7 +55,7 @@ func (c *Cleaner) cleanInPlace(ctx context.Context, f File, share int64) (worked
 	}
 	defer turn.release()
 	err = cleanWithLease(ctx, f, share, turn)
-	return turn.worked + time.Since(turn.since), err
+	return turn.worked + turn.sliceWork(), err
 }
 
 func cleanWithLease(ctx context.Context, f File, share int64, turn *lease) error {

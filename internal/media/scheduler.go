@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"golang.org/x/sync/semaphore"
+	"golang.org/x/sys/unix"
 
 	"kith/actors/limiter"
 )
@@ -27,6 +28,7 @@ const (
 	// Decoding is time-sliced, because its duration cannot be predicted from the dimensions: a one-pixel
 	// image can contain millions of empty blocks. A decoder yields its core after each slice, is treated
 	// as costly after usualWork, and is aborted after maxWork. A typical photo takes about one slice.
+	// Work is measured in CPU time, so that a busy machine does not make an ordinary photo costly.
 	slice     = 250 * time.Millisecond
 	longSlice = 4 * slice
 	usualWork = 2 * time.Second
@@ -47,6 +49,8 @@ type Cleaner struct {
 	// Limiter divides the queues among the parties that WithParty names. It may be nil.
 	Limiter *limiter.Limiter
 
+	workClock func() time.Duration // threadCPUTime, unless a test has set it
+
 	once                         sync.Once
 	cores, memory, spare, costly *semaphore.Weighted
 	queue, costlyQueue           *limiter.Queue
@@ -58,14 +62,15 @@ type Cleaner struct {
 
 // lease holds the memory and the core that a Cleaner has granted to one file.
 type lease struct {
-	cleaner     *Cleaner
-	endTurn     func()
-	large       bool    // leaves less than costlyBytes of the budget for other files
-	noTimeLimit bool    // exempt from time limits, because cleaning a video is mostly disk I/O
-	claims      []claim // the core is acquired last, so it is never held while waiting
-	since       time.Time
-	worked      time.Duration // time on a core before the current slice
-	heldUp      time.Duration // total duration of slices that exceeded longSlice while all cores were busy
+	cleaner      *Cleaner
+	endTurn      func()
+	large        bool          // leaves less than costlyBytes of the budget for other files
+	noTimeLimit  bool          // exempt from time limits, because cleaning a video is mostly disk I/O
+	claims       []claim       // the core is acquired last, so it is never held while waiting
+	since        time.Time     // when the current slice began
+	clockAtStart time.Duration // Cleaner.workClock at that time
+	worked       time.Duration // CPU time before the current slice
+	heldUp       time.Duration // total duration of slices that exceeded longSlice while all cores were busy
 }
 
 type claim struct {
@@ -84,6 +89,9 @@ func WithParty(ctx context.Context, party limiter.Party) context.Context {
 // Init creates the queues, which otherwise appear in the Limiter on first use. Set the exported fields before.
 func (c *Cleaner) Init() {
 	c.once.Do(func() {
+		if c.workClock == nil {
+			c.workClock = threadCPUTime
+		}
 		cores := cmp.Or(c.Cores, max(1, runtime.GOMAXPROCS(0)/2))
 		c.cores = semaphore.NewWeighted(int64(cores))
 		c.memory, c.costly = semaphore.NewWeighted(c.budget()), semaphore.NewWeighted(1)
@@ -111,12 +119,14 @@ func (c *Cleaner) awaitTurn(ctx context.Context, costly bool) (end func(), err e
 
 // newLease acquires a turn, memory and then a core, blocking if necessary. Only one costly file at a time can
 // compete for memory and cores, so an ordinary file never waits behind more than one costly file.
+// The calling goroutine stays on its thread until it calls release.
 func (c *Cleaner) newLease(ctx context.Context, memory int64, costly bool) (*lease, error) {
 	c.Init()
 	endTurn, err := c.awaitTurn(ctx, costly)
 	if err != nil {
 		return nil, err
 	}
+	runtime.LockOSThread()
 	t, claims := &lease{cleaner: c, endTurn: endTurn, large: memory > c.budget()-costlyBytes}, []claim{{c.memory, memory}, {c.cores, 1}}
 	if costly {
 		claims = append([]claim{{c.costly, 1}}, claims...)
@@ -142,7 +152,7 @@ func (c *Cleaner) newLease(ctx context.Context, memory int64, costly bool) (*lea
 		}
 		t.claims = claims[:len(t.claims)+1]
 	}
-	t.since = time.Now()
+	t.beginSlice()
 	return t, nil
 }
 
@@ -166,7 +176,8 @@ func (l *lease) yield(ctx context.Context) error {
 	if time.Since(l.since) < slice {
 		return nil
 	}
-	if l.worked += time.Since(l.since); l.worked > maxWork && !l.noTimeLimit {
+	l.worked += l.sliceWork()
+	if l.worked > maxWork && !l.noTimeLimit {
 		return fmt.Errorf("%w: decoding took longer than %v", ErrTooManyPixels, maxWork)
 	}
 	switch costly := l.cleaner.costly; {
@@ -185,8 +196,23 @@ func (l *lease) yield(ctx context.Context) error {
 		l.claims = l.claims[:last]
 		return err
 	}
-	l.since = time.Now()
+	l.beginSlice()
 	return nil
+}
+
+func (l *lease) beginSlice() {
+	l.since = time.Now()
+	l.clockAtStart = l.cleaner.workClock()
+}
+
+// sliceWork returns the CPU time of the current slice.
+func (l *lease) sliceWork() time.Duration { return l.cleaner.workClock() - l.clockAtStart }
+
+// threadCPUTime returns the CPU time that the calling thread has used. See clock_gettime(2).
+func threadCPUTime() time.Duration {
+	var t unix.Timespec
+	_ = unix.ClockGettime(unix.CLOCK_THREAD_CPUTIME_ID, &t) // It fails only for an unknown clock.
+	return time.Duration(t.Nano())
 }
 
 // mayHoldUp reports whether a large image can block ordinary photos for one more slice. If so, it charges
@@ -216,12 +242,13 @@ func (l *lease) release() (heldUp time.Duration) {
 		}
 	}
 	l.endTurn()
+	runtime.UnlockOSThread()
 	return l.heldUp
 }
 
 func (l *lease) releaseCore() {
 	l.cleaner.cores.Release(1)
-	if kept := time.Since(l.since); kept > longSlice && l.cleaner.isFull() {
+	if kept := l.sliceWork(); kept > longSlice && l.cleaner.isFull() {
 		l.heldUp += kept
 	}
 }

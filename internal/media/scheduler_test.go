@@ -15,11 +15,30 @@ import (
 	"kith/actors/limiter"
 )
 
+// sleepIsWork is a Cleaner.workClock that lets a test simulate work by sleeping.
+func sleepIsWork() time.Duration { return time.Duration(time.Now().UnixNano()) }
+
+func TestScheduler_BusyMachineDoesNotMakePhotoCostly(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := &Cleaner{Cores: 2}
+		costly, err := c.newLease(t.Context(), 1, true)
+		must(t, err)
+		defer costly.release()
+		photo, err := c.newLease(t.Context(), 1, false)
+		must(t, err)
+		time.Sleep(2 * maxWork) // Other threads have the CPU.
+		must(t, photo.yield(t.Context()))
+		if heldUp := photo.release(); heldUp != 0 {
+			t.Errorf("the sender is charged %v, want nothing", heldUp)
+		}
+	})
+}
+
 // Such a file costs its sender nothing, so a few accounts could keep the queue of photos full.
 func TestScheduler_HighlyCompressedImageIsCostly(t *testing.T) {
 	file := asPNG(t, image.NewGray(image.Rect(0, 0, 1500, 1500)))
 	synctest.Test(t, func(t *testing.T) {
-		c := &Cleaner{Cores: 2}
+		c := &Cleaner{Cores: 2, workClock: sleepIsWork}
 		turn, err := c.newLease(t.Context(), 1, true)
 		must(t, err)
 		defer turn.release()
@@ -45,7 +64,7 @@ func TestScheduler_BusyDecoderBlocksNoOther(t *testing.T) {
 	_, _ = rand.NewChaCha8([32]byte{}).Read(noise.Pix) // It never fails.
 	slow, small := asPNG(t, noise), asPNG(t, image.NewGray(image.Rect(0, 0, 8, 8)))
 	synctest.Test(t, func(t *testing.T) {
-		c, walked, ended := &Cleaner{Cores: 1}, 66*time.Second, make(chan error)
+		c, walked, ended := &Cleaner{Cores: 1, workClock: sleepIsWork}, 66*time.Second, make(chan error)
 		go func() {
 			_, err := c.Image(t.Context(), io.Discard, slowFile{bytes.NewReader(slow), time.Second}, int64(len(slow)))
 			ended <- err
@@ -63,7 +82,7 @@ func TestScheduler_BusyDecoderBlocksNoOther(t *testing.T) {
 
 func TestScheduler_PhotoBypassesImageHoldingAllMemory(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := &Cleaner{Cores: 2}
+		c := &Cleaner{Cores: 2, workClock: sleepIsWork}
 		hog, err := c.newLease(t.Context(), DefaultMemoryBytes, true)
 		must(t, err)
 		defer hog.release()
@@ -76,7 +95,7 @@ func TestScheduler_PhotoBypassesImageHoldingAllMemory(t *testing.T) {
 func TestScheduler_SlowImageYieldsMemory(t *testing.T) {
 	photo := asJPEG(t, image.NewGray(image.Rect(0, 0, 1024, 768)))
 	synctest.Test(t, func(t *testing.T) {
-		c, ended := &Cleaner{MemoryBytes: 128 << 20}, make(chan error)
+		c, ended := &Cleaner{MemoryBytes: 128 << 20, workClock: sleepIsWork}, make(chan error)
 		hog, err := c.newLease(t.Context(), c.MemoryBytes, true)
 		must(t, err)
 		go func() {
@@ -99,7 +118,7 @@ func TestScheduler_SlowImageYieldsMemory(t *testing.T) {
 
 func TestScheduler_LargeImagesDoNotStarvePhotos(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, began := &Cleaner{MemoryBytes: 128 << 20}, time.Now()
+		c, began := &Cleaner{MemoryBytes: 128 << 20, workClock: sleepIsWork}, time.Now()
 		for range 10 {
 			hog, err := c.newLease(t.Context(), c.MemoryBytes, true)
 			must(t, err)
@@ -122,7 +141,7 @@ func TestScheduler_LargeImagesDoNotStarvePhotos(t *testing.T) {
 // A scan over 50 million pixels can have 60 bytes, so one buffer would have all of them.
 func TestScheduler_ChecksMultiPassDecoderWithinBuffer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		turn, err := (&Cleaner{}).newLease(t.Context(), 1, true)
+		turn, err := (&Cleaner{workClock: sleepIsWork}).newLease(t.Context(), 1, true)
 		must(t, err)
 		defer turn.release()
 		p := &parsedImage{passes: maxScans, still: &splicedFile{}, decode: func(r io.Reader) (image.Image, error) {
@@ -144,7 +163,7 @@ func TestScheduler_ChecksMultiPassDecoderWithinBuffer(t *testing.T) {
 // A WebP of 36 bytes takes seconds, and reads nothing meanwhile.
 func TestScheduler_CompensatesPhotosForUnsharedTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, began := &Cleaner{Cores: 1}, time.Now()
+		c, began := &Cleaner{Cores: 1, workClock: sleepIsWork}, time.Now()
 		var heldUp atomic.Int64
 		for range 5 {
 			go func() {
@@ -184,7 +203,7 @@ func TestScheduler_ThumbnailYieldsAfterEachRow(t *testing.T) {
 func TestScheduler_BacklogOfOneTenantDoesNotDelayAnother(t *testing.T) {
 	for _, costly := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
-			c := &Cleaner{Cores: 1}
+			c := &Cleaner{Cores: 1, workClock: sleepIsWork}
 			process := func(party limiter.Party) error {
 				turn, err := c.newLease(WithParty(t.Context(), party), 70<<20, costly)
 				if err == nil {
