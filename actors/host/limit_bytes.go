@@ -201,6 +201,7 @@ func (b *dailyBudget) allowance(c *entity.Call, now time.Time) (a entity.Allowan
 	defer b.mu.Unlock()
 	account := b.accounts[c.Caller.Account()]
 	a.UploadBytes, a.UploadErr = b.remaining(resourceUploads, c, account)
+	a.UploadBytes = max(0, a.UploadBytes) // A refund must always fit.
 	if exceedsMessageShare(c, account.messages, b.policy) {
 		a.MessageErr = errDailyMessageLimit
 	}
@@ -255,6 +256,7 @@ func (b *dailyBudget) charge(j *Job, out *entity.Outcome, now time.Time) {
 	b.lock(now)
 	defer b.mu.Unlock()
 	account := b.accounts[c.Caller.Account()]
+	bytes[resourceUploads] = max(bytes[resourceUploads], -account.used[resourceUploads]) // A refunded upload may have begun yesterday.
 	if left, _ := b.remaining(resourceWrites, c, account); left <= 0 && j.call != nil {
 		b.chargeGrace(c, &account, out.Writes)
 	}
@@ -267,7 +269,7 @@ func (b *dailyBudget) charge(j *Job, out *entity.Outcome, now time.Time) {
 			*account.lightOf(c) += bytes[r]
 		}
 		if isOwnedBot(c) {
-			account.byBots[r] += bytes[r]
+			account.byBots[r] = max(0, account.byBots[r]+bytes[r])
 		}
 		counted := bytes[r]
 		if r == resourceUploads {

@@ -122,8 +122,8 @@ func TestQueue_ServesRoundRobinAtEachLevel(t *testing.T) {
 		if want := []Party{victim, secondApp, victim, neighbor, secondApp, flood, flood}; !slices.Equal(served, want) {
 			t.Errorf("served %v, want %v", served, want)
 		}
-		if q.workers.used != 0 || len(q.turns) != 0 {
-			t.Errorf("%d workers are busy and turns = %v, want none", q.workers.used, q.turns)
+		if q.workers.used != 0 || len(q.positions) != 0 {
+			t.Errorf("%d workers are busy and positions = %v, want none", q.workers.used, q.positions)
 		}
 	})
 }
@@ -138,6 +138,9 @@ func TestQueue_CanceledWaiterLeaves(t *testing.T) {
 	cancel()
 	if _, err := q.Acquire(ctx, Party{Tenant: 2}); err != entity.ErrServerOverloaded {
 		t.Errorf("Acquire = %v, want %v", err, entity.ErrServerOverloaded)
+	}
+	if _, err := q.Acquire(ctx, Party{Tenant: 1}); err != ErrShareExceeded {
+		t.Errorf("Acquire behind the party's own call = %v, want %v", err, ErrShareExceeded)
 	}
 	release()
 	if q.workers.used != 0 || q.calls.used != 0 {

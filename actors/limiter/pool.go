@@ -56,31 +56,31 @@ type key struct {
 	level  level
 }
 
-// A holder is a Party with its place in the hierarchy. A Lease keeps it, so that it releases the same keys even if
+// A resolvedParty is a Party with its place in the hierarchy. A Lease keeps it, so that it releases the same keys even if
 // the tenants have changed.
-type holder struct {
+type resolvedParty struct {
 	account, developer    uint64
 	tenant                entity.Tenant
 	anonymous, onlyTenant bool
 }
 
-// A path is room for a holder's keys.
-type path [levelCount]key
+// A keyBuffer lets keys return a slice without allocating.
+type keyBuffer [levelCount]key
 
-// keys returns the holder's keys from the top level down, without the levels that do not apply to it.
-func (h holder) keys(buffer *path) []key {
+// keys returns the party's keys from the top level down, without the levels that do not apply to it.
+func (r resolvedParty) keys(buffer *keyBuffer) []key {
 	keys := buffer[:0]
-	if h.developer != 0 {
-		keys = append(keys, key{level: levelDeveloper, id: h.developer})
+	if r.developer != 0 {
+		keys = append(keys, key{level: levelDeveloper, id: r.developer})
 	}
-	if !h.onlyTenant {
-		keys = append(keys, key{level: levelTenant, tenant: h.tenant})
+	if !r.onlyTenant {
+		keys = append(keys, key{level: levelTenant, tenant: r.tenant})
 	}
-	if h.anonymous && h.tenant != 0 {
-		keys = append(keys, key{level: levelVisitors, tenant: h.tenant})
+	if r.anonymous && r.tenant != 0 {
+		keys = append(keys, key{level: levelVisitors, tenant: r.tenant})
 	}
-	if h.account != 0 {
-		keys = append(keys, key{level: levelAccount, tenant: h.tenant, id: h.account})
+	if r.account != 0 {
+		keys = append(keys, key{level: levelAccount, tenant: r.tenant, id: r.account})
 	}
 	return keys
 }
@@ -88,9 +88,9 @@ func (h holder) keys(buffer *path) []key {
 // A Lease is a number of units that a party has taken from a Pool. The zero Lease holds nothing. A Lease is not safe
 // for concurrent use, and only one copy of it may be used.
 type Lease struct {
-	pool   *Pool
-	holder holder
-	units  int64
+	pool  *Pool
+	party resolvedParty
+	units int64
 }
 
 // Take charges units to a party, or returns Config.ErrFull or Config.ErrShare. It never waits. Release the lease when
@@ -103,12 +103,12 @@ func (p *Pool) Take(party Party, units int64) (Lease, error) {
 
 // EmptyLease returns a lease of no units, which Resize can enlarge.
 func (p *Pool) EmptyLease(party Party) Lease {
-	h := holder{account: party.Account, tenant: party.Tenant, anonymous: party.Anonymous, onlyTenant: p.private}
+	r := resolvedParty{account: party.Account, tenant: party.Tenant, anonymous: party.Anonymous, onlyTenant: p.private}
 	if p.tenants != nil && party.Tenant != 0 {
-		h.developer = p.tenants.Developer(party.Tenant)
-		h.onlyTenant = p.tenants.Len() <= 1
+		r.developer = p.tenants.Developer(party.Tenant)
+		r.onlyTenant = p.tenants.Len() <= 1
 	}
-	return Lease{pool: p, holder: h}
+	return Lease{pool: p, party: r}
 }
 
 // Units returns the size of the lease.
@@ -120,8 +120,8 @@ func (l *Lease) Resize(units int64) error {
 	if change == 0 {
 		return nil
 	}
-	var buffer path
-	p, keys := l.pool, l.holder.keys(&buffer)
+	var buffer keyBuffer
+	p, keys := l.pool, l.party.keys(&buffer)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if change > 0 {

@@ -15,22 +15,22 @@ import (
 type Queue struct {
 	calls *Pool // the calls that wait or run
 
-	mu      sync.Mutex // guards the fields below
-	workers *Pool      // guarded by mu instead of its own mutex
-	waiting []*call
-	turns   map[key]*turn // of the parties with a call that waits or runs
-	clock   uint64        // the latest turn.order
+	mu        sync.Mutex // guards the fields below
+	workers   *Pool      // guarded by mu instead of its own mutex
+	waiting   []*call
+	positions map[key]*position // of the parties with a call that waits or runs
+	clock     uint64            // the latest position.order
 }
 
 type call struct {
-	keys    []key
-	turns   []*turn       // one for each key
-	arrival uint64        // Queue.clock when the call arrived
-	started chan struct{} // closed when the call has a worker
+	keys      []key
+	positions []*position   // one for each key
+	arrival   uint64        // Queue.clock when the call arrived
+	started   chan struct{} // closed when the call has a worker
 }
 
-// A turn is a party's position in the round-robin order.
-type turn struct {
+// A position is a party's place in the round-robin order.
+type position struct {
 	order uint64 // the lowest is served first
 	calls int    // that wait or run
 }
@@ -43,9 +43,9 @@ func NewTenantQueue(cfg Config, workers int) *Queue { return newQueue(NewTenantP
 
 func newQueue(calls *Pool, workers int) *Queue {
 	return &Queue{
-		calls:   calls,
-		workers: NewTenantPool(Config{Capacity: int64(workers), PerAccount: calls.cfg.WorkersPerAccount}),
-		turns:   map[key]*turn{},
+		calls:     calls,
+		workers:   NewTenantPool(Config{Capacity: int64(workers), PerAccount: calls.cfg.WorkersPerAccount}),
+		positions: map[key]*position{},
 	}
 }
 
@@ -59,14 +59,15 @@ func (q *Queue) Do(ctx context.Context, party Party, f func() error) error {
 	return f()
 }
 
-// Acquire waits for a worker. It fails at once like Pool.Take if the party has too many calls, and returns
-// Config.ErrFull if ctx ends first. Call release to free the worker; further calls do nothing.
+// Acquire waits for a worker. It fails at once like Pool.Take if the party has too many calls. If ctx ends first,
+// it returns Config.ErrShare to a party with other calls in the queue, and Config.ErrFull to any other.
+// Call release to free the worker; further calls do nothing.
 func (q *Queue) Acquire(ctx context.Context, party Party) (release func(), err error) {
 	lease, err := q.calls.Take(party, 1)
 	if err != nil {
 		return nil, err
 	}
-	c := &call{keys: lease.holder.keys(new(path)), started: make(chan struct{})}
+	c := &call{keys: lease.party.keys(new(keyBuffer)), started: make(chan struct{})}
 	release = sync.OnceFunc(func() {
 		q.leave(c)
 		lease.Release()
@@ -79,8 +80,18 @@ func (q *Queue) Acquire(ctx context.Context, party Party) (release func(), err e
 		return release, nil
 	case <-ctx.Done():
 		release()
-		return nil, cmp.Or(q.calls.cfg.ErrFull, entity.ErrServerOverloaded)
+		return nil, q.timeoutError(c)
 	}
+}
+
+// timeoutError returns the error for a call that has left the queue without getting a worker.
+func (q *Queue) timeoutError(c *call) error {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if len(c.keys) > 0 && q.positions[c.keys[0]] != nil {
+		return cmp.Or(q.calls.cfg.ErrShare, ErrShareExceeded)
+	}
+	return cmp.Or(q.calls.cfg.ErrFull, entity.ErrServerOverloaded)
 }
 
 // enter adds c to the queue, and reports whether it got a worker at once.
@@ -90,11 +101,11 @@ func (q *Queue) enter(c *call) bool {
 	q.clock++
 	c.arrival = q.clock
 	for _, k := range c.keys {
-		if q.turns[k] == nil {
-			q.turns[k] = &turn{order: q.clock}
+		if q.positions[k] == nil {
+			q.positions[k] = &position{order: q.clock}
 		}
-		q.turns[k].calls++
-		c.turns = append(c.turns, q.turns[k])
+		q.positions[k].calls++
+		c.positions = append(c.positions, q.positions[k])
 	}
 	if !q.canStart(c) {
 		q.waiting = append(q.waiting, c)
@@ -108,10 +119,10 @@ func (q *Queue) enter(c *call) bool {
 func (q *Queue) leave(c *call) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	for i, t := range c.turns {
+	for i, t := range c.positions {
 		t.calls--
 		if t.calls == 0 {
-			delete(q.turns, c.keys[i])
+			delete(q.positions, c.keys[i])
 		}
 	}
 	if i := slices.Index(q.waiting, c); i >= 0 {
@@ -148,16 +159,16 @@ func (q *Queue) findNext() int {
 // moveToEnd makes c's party the last in the round at every level.
 func (q *Queue) moveToEnd(c *call) {
 	q.clock++
-	for _, t := range c.turns {
+	for _, t := range c.positions {
 		t.order = q.clock
 	}
 }
 
-// isBefore orders two calls by the turns at the first level where their parties differ, and otherwise by arrival.
+// isBefore orders two calls by the positions at the first level where their parties differ, and otherwise by arrival.
 func (c *call) isBefore(other *call) bool {
-	for i := range min(len(c.turns), len(other.turns)) {
-		if c.turns[i] != other.turns[i] {
-			return c.turns[i].order < other.turns[i].order
+	for i := range min(len(c.positions), len(other.positions)) {
+		if c.positions[i] != other.positions[i] {
+			return c.positions[i].order < other.positions[i].order
 		}
 	}
 	return c.arrival < other.arrival

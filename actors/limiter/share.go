@@ -15,7 +15,7 @@ const (
 	Quarter       Fraction = 1
 	Half          Fraction = 2
 	ThreeQuarters Fraction = 3
-	Whole         Fraction = 4
+	whole         Fraction = 4
 )
 
 const (
@@ -36,4 +36,12 @@ func (s Share) Divide(held int64, f Fraction) Share {
 	leftByOthers := held + s.Room - reserve
 	limit := max(leftByOthers*int64(f)/4, s.Room/lightUseDivisor)
 	return Share{Held: held, Room: max(0, limit-held)}
+}
+
+// DivideStorage is like Divide, for a resource that parties keep for months. A party may hold 1/parts of s, however
+// late it arrives, until only the reserve is left. Under Divide, the first party would keep the largest share.
+func (s Share) DivideStorage(held, parts int64) Share {
+	share := s.Divide(held, whole)
+	share.Room = min(share.Room, max(0, (s.Held+s.Room)/parts-held))
+	return share
 }

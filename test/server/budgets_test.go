@@ -168,3 +168,14 @@ func TestPurge_RunsEarlyOnNearlyFullDisk(t *testing.T) {
 	}
 	servertest.Eventually(t, "the store is purged", s.AgePurge(time.Minute))
 }
+
+func TestBudget_RefundsRestOfCanceledUpload(t *testing.T) {
+	t.Parallel()
+	skipBeforeMidnight(t)
+	ann := startServer(t, t.TempDir(), "tenants.demo.policy.account_daily_upload_bytes=3MiB").clientFor(t, "ann")
+	ref := ann.beginUpload(3 << 20)
+	ann.patch(ref, 0, randomBytes(1<<20)).Want(t, 204, "")
+	ann.request("DELETE", "/v1/uploads/"+ref, nil).Want(t, 204, "")
+	ann.call("Files.Delete", `{"ref":%q}`, ann.upload(randomBytes(2<<20), ""))
+	ann.request("POST", "/v1/uploads", nil, "Upload-Length", "1").Want(t, 413, "your daily upload limit")
+}

@@ -170,6 +170,10 @@ func deleteOwn(tx *entity.Tx, req *pb.DeleteFileRequest) (*pb.DeleteFileResponse
 		return nil, err
 	case avatar(tx) == req.Ref:
 		return nil, errFileIsProfilePhoto
+	case f.State == pb.OwnFile_UPLOADING:
+		if err := refundUpload(tx, f); err != nil {
+			return nil, err
+		}
 	}
 	drop(tx, id, f)
 	return &pb.DeleteFileResponse{}, nil

@@ -16,6 +16,8 @@ import (
 const (
 	// SmallAccountBytes is what an account can store regardless of its share, as long as its tenant has room.
 	SmallAccountBytes = mib
+	// TenantParts limits an account to half of its tenant's space, if that is limited by a quota or a developer's share.
+	TenantParts = 2
 	// RetryAfter is when a client should retry an upload that did not fit. Files are deleted at unknown times.
 	RetryAfter = time.Hour
 )
@@ -35,6 +37,13 @@ func chargeUpload(tx *entity.Tx, bytes uint64) error {
 		return err
 	}
 	return requireTenantRoom(tx, HeldBytes(used), bytes)
+}
+
+// refundUpload returns the bytes of a canceled upload that never arrived to the daily budget.
+func refundUpload(tx *entity.Tx, f *pb.OwnFile) error {
+	charged := max(minWeight, f.Length)
+	used := max(minWeight, f.Received)
+	return tx.ChargeUpload(int64(used) - int64(charged))
 }
 
 // usesTenantQuota reports whether tenant_file_bytes replaces the caller's own quota, because the caller
@@ -135,7 +144,7 @@ func requireTenantRoom(v entity.Viewer, held, more uint64) error {
 		return errFileStorageFull.WithRetryAfter(RetryAfter)
 	case held+more <= SmallAccountBytes || usesTenantQuota(v):
 		return nil
-	case after.Divide(min(int64(held+more), after.Held), limiter.Whole).Room == 0:
+	case after.DivideStorage(min(int64(held+more), after.Held), TenantParts).Room == 0:
 		return ErrShareExceeded.WithRetryAfter(RetryAfter)
 	}
 	return nil

@@ -14,21 +14,26 @@ import (
 // Quotas are fixed numbers, and their sum can exceed the disk. The disk is therefore also divided by the limiter's
 // rule, which needs no setting: the space for files is what they use plus what is free (decision 526).
 
-// lastPart makes the last 1/16 of the space for files a reserve for tenants that hold less than 1/16.
-const lastPart = 16
+const (
+	// diskParts limits an account, or a developer with all their apps, to a fifth of the space for files. Two abusers
+	// then leave a full share for a third party, outside the reserve.
+	diskParts = 5
+	// tenantReserveParts reserves the last 1/16 of the space for files for tenants that hold less than 1/16.
+	tenantReserveParts = 16
+)
 
-// A consumer is an account that writes to the disk.
-type consumer struct {
+// A diskUser is an account that writes to the disk.
+type diskUser struct {
 	party     limiter.Party
 	developer uint64 // 0 if the operator owns the tenant
 	isApp     bool   // the account holds the files of a whole app
 	quotaUsed int64  // the account's files and declared uploads, or its evidence; 0 with S3, where they are not on the disk
 }
 
-// consumerOf looks up the account that pays for who's uploads. If uploader is not 0, it pays instead.
+// diskUserOf looks up the account that pays for who's uploads. If uploader is not 0, it pays instead.
 // It fails with a TooLarge error if checkTenant is set and the tenant is over its quota.
-func (s *Service) consumerOf(who entity.Caller, uploader uint64, checkTenant bool) (consumer, error) {
-	c := consumer{party: limiter.PartyOf(who), developer: s.Tenants.Developer(who.Tenant), isApp: who.IsApp()}
+func (s *Service) diskUserOf(who entity.Caller, uploader uint64, checkTenant bool) (diskUser, error) {
+	c := diskUser{party: limiter.PartyOf(who), developer: s.Tenants.Developer(who.Tenant), isApp: who.IsApp()}
 	if uploader != 0 {
 		c.party.Account = uploader
 	}
@@ -41,11 +46,12 @@ func (s *Service) consumerOf(who entity.Caller, uploader uint64, checkTenant boo
 
 // admit returns an error if who may not begin an upload of the given size, because of the disk.
 func (s *Service) admit(who entity.Caller, bytes uint64) error {
-	if err := s.requireDiskSpace(0); err != nil {
-		return err
+	room, err := s.roomFor(0)
+	if err != nil {
+		return s.recordStoreResult(err)
 	}
-	c, err := s.consumerOf(who, 0, false)
-	if err != nil || s.checkDiskSpace(bytes) != nil { // An upload that exceeds the disk probably exceeds a limit with a better error.
+	c, err := s.diskUserOf(who, 0, false)
+	if err != nil || bytes > room { // An upload that exceeds the disk probably exceeds a limit with a better error.
 		return err
 	}
 	c.quotaUsed += int64(bytes)
@@ -54,11 +60,8 @@ func (s *Service) admit(who entity.Caller, bytes uint64) error {
 
 // requireShare returns ErrDiskFull if the disk has no room for more bytes, and feature.ErrShareExceeded if the room is
 // reserved for others than c.
-func (s *Service) requireShare(c consumer, more uint64) error {
-	room, err := s.DiskRoom()
-	if err == nil && (room == 0 || room < more) {
-		err = syscall.ENOSPC
-	}
+func (s *Service) requireShare(c diskUser, more uint64) error {
+	room, err := s.roomFor(more)
 	if err != nil {
 		return s.recordStoreResult(err)
 	}
@@ -69,15 +72,22 @@ func (s *Service) requireShare(c consumer, more uint64) error {
 }
 
 // fits reports whether c stays within its share of the disk after it writes more bytes.
-func fits(c consumer, held holdings, room, more int64) bool {
+func fits(c diskUser, held usedBytes, room, more int64) bool {
 	share := limiter.Share{Held: held.all + more, Room: room - more}
-	tenant, fraction := held.tenant+more, limiter.Half
-	if c.developer != 0 {
+	tenant := held.tenant + more
+	tenantReserve := (held.all + room) / tenantReserveParts
+	parts := int64(diskParts)
+	switch {
+	case c.developer != 0:
 		// A developer's apps are not a level of their own, because the fractions and reserves of all levels multiply.
-		share, fraction = share.Divide(held.developer+more, limiter.Half), limiter.ThreeQuarters
-	} else if last := (share.Held + share.Room) / lastPart; held.tenant < held.all && tenant > last {
+		share = share.DivideStorage(held.developer+more, diskParts)
+		parts = feature.TenantParts
+	case held.tenant < held.all && tenant > tenantReserve:
 		// A tenant of the operator is often the only busy one, so it gets nearly the whole disk.
-		share.Room = max(0, share.Room-last)
+		share.Room = max(0, share.Room-tenantReserve)
+	}
+	if c.isApp {
+		parts = 1
 	}
 	account := max(c.quotaUsed, held.account+more)
 	if share.Room <= share.Held/3 {
@@ -85,19 +95,15 @@ func fits(c consumer, held holdings, room, more int64) bool {
 		account = max(account, held.uploadedToday+more)
 	}
 	account = min(account, tenant) // quotaUsed includes duplicates, and data that has not arrived.
-	switch {
-	case account <= feature.SmallAccountBytes:
-	case c.isApp:
-		share = share.Divide(account, limiter.Whole)
-	default:
-		share = share.Divide(account, fraction)
+	if account > feature.SmallAccountBytes {
+		share = share.DivideStorage(account, parts)
 	}
 	return share.Room > 0
 }
 
 // requireDiskSpace returns ErrDiskFull if writing bytes would cut into the space reserved for messages.
 func (s *Service) requireDiskSpace(bytes uint64) error {
-	if err := s.checkDiskSpace(bytes); err != nil {
+	if _, err := s.roomFor(bytes); err != nil {
 		return s.recordStoreResult(err)
 	}
 	return nil
@@ -106,19 +112,19 @@ func (s *Service) requireDiskSpace(bytes uint64) error {
 // DiskSpaceWarning returns an error while the disk has no room for a large photo.
 func (s *Service) DiskSpaceWarning() error {
 	const photoBytes = 16 << 20
-	if err := s.checkDiskSpace(photoBytes); err != nil {
+	if _, err := s.roomFor(photoBytes); err != nil {
 		return fmt.Errorf("uploads are being rejected because the disk for files is full or unavailable: %w", err)
 	}
 	return nil
 }
 
-// checkDiskSpace is like requireDiskSpace, but returns the raw error and records no metrics.
-func (s *Service) checkDiskSpace(bytes uint64) error {
+// roomFor is like DiskRoom, but returns syscall.ENOSPC unless the given bytes fit.
+func (s *Service) roomFor(bytes uint64) (uint64, error) {
 	room, err := s.DiskRoom()
 	if err == nil && (room == 0 || room < bytes) {
-		return syscall.ENOSPC
+		return 0, syscall.ENOSPC
 	}
-	return err
+	return room, err
 }
 
 // DiskRoom returns the free bytes that files can use.

@@ -20,8 +20,8 @@ func newFakeDisk(room int64) *fakeDisk {
 	return &fakeDisk{newDiskCounts(), room, map[limiter.Party]int64{}}
 }
 
-func (d *fakeDisk) write(c consumer, bytes int64) bool {
-	held := holdings{d.all, d.developers[c.developer], d.tenants[c.party.Tenant], d.accounts[c.party], d.today[c.party]}
+func (d *fakeDisk) write(c diskUser, bytes int64) bool {
+	held := usedBytes{d.all, d.developers[c.developer], d.tenants[c.party.Tenant], d.accounts[c.party], d.today[c.party]}
 	if bytes > d.room || !fits(c, held, d.room, bytes) {
 		return false
 	}
@@ -31,8 +31,18 @@ func (d *fakeDisk) write(c consumer, bytes int64) bool {
 	return true
 }
 
-func accountOf(developer uint64, tenant entity.Tenant, number uint64) consumer {
-	return consumer{party: limiter.Party{Tenant: tenant, Account: number}, developer: developer}
+// fill writes as much as c may, and returns what c then holds.
+func (d *fakeDisk) fill(c diskUser) int64 {
+	for size := int64(256 * mib); size >= mib/4; {
+		if !d.write(c, size) {
+			size /= 2
+		}
+	}
+	return d.accounts[c.party]
+}
+
+func accountOf(developer uint64, tenant entity.Tenant, number uint64) diskUser {
+	return diskUser{party: limiter.Party{Tenant: tenant, Account: number}, developer: developer}
 }
 
 func TestDisk_LargestConsumerIsRefusedFirst(t *testing.T) {
@@ -43,25 +53,21 @@ func TestDisk_LargestConsumerIsRefusedFirst(t *testing.T) {
 		tenants   []entity.Tenant
 		accounts  uint64 // in each tenant
 		maxBytes  int64  // that they can take together
-		victim    consumer
+		victim    diskUser
 	}{
-		{"one account", 0, []entity.Tenant{1}, 1, diskBytes * 3 / 8, accountOf(0, 1, 1)},
+		{"one account", 0, []entity.Tenant{1}, 1, diskBytes/5 + 1, accountOf(0, 1, 1)},
 		{"25 accounts", 0, []entity.Tenant{1}, 25, diskBytes * 7 / 8, accountOf(0, 1, 1)},
 		{"another tenant of the operator", 0, []entity.Tenant{2}, 1000, diskBytes * 15 / 16, accountOf(0, 1, 1)},
-		{"five apps, against the operator", 7, []entity.Tenant{11, 12, 13, 14, 15}, 100, diskBytes * 3 / 8, accountOf(0, 1, 1)},
-		{"five apps, against a developer", 7, []entity.Tenant{11, 12, 13, 14, 15}, 100, diskBytes * 3 / 8, accountOf(8, 21, 1)},
-		{"25 accounts of an app, against its other users", 7, []entity.Tenant{11}, 25, diskBytes * 3 / 8, accountOf(7, 11, 1)},
+		{"five apps, against the operator", 7, []entity.Tenant{11, 12, 13, 14, 15}, 100, diskBytes/5 + 1, accountOf(0, 1, 1)},
+		{"five apps, against a developer", 7, []entity.Tenant{11, 12, 13, 14, 15}, 100, diskBytes/5 + 1, accountOf(8, 21, 1)},
+		{"25 accounts of an app, against its other users", 7, []entity.Tenant{11}, 25, diskBytes/5 + 1, accountOf(7, 11, 1)},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			d := newFakeDisk(diskBytes)
 			d.write(c.victim, 1)
 			for _, tenant := range c.tenants {
 				for number := range c.accounts {
-					for size := int64(256 * mib); size >= mib/4; {
-						if !d.write(accountOf(c.developer, tenant, 100+number), size) {
-							size /= 2
-						}
-					}
+					d.fill(accountOf(c.developer, tenant, 100+number))
 				}
 			}
 			if d.all > c.maxBytes {
@@ -74,18 +80,17 @@ func TestDisk_LargestConsumerIsRefusedFirst(t *testing.T) {
 	}
 }
 
-func TestDisk_SmallUserOfAnAppPassesWhileOthersAreRefused(t *testing.T) {
-	d := newFakeDisk(659 * mib)
-	d.add(accountOf(0, 1, 100), 550*mib)
-	d.add(accountOf(7, 11, 100), 280*mib)
-	for _, large := range []consumer{accountOf(0, 1, 100), accountOf(7, 11, 100)} {
-		if d.write(large, 10*mib) {
-			t.Errorf("the large consumer %v is not refused", large.party)
-		}
+func TestDisk_AbusersDoNotReduceAnotherShare(t *testing.T) {
+	const diskBytes = 1500 * mib
+	d := newFakeDisk(diskBytes)
+	d.fill(accountOf(0, 1, 100))
+	for number := range uint64(100) {
+		d.fill(accountOf(7, 11, 100+number))
 	}
-	for held := 0; held < 80; held += 5 {
-		if !d.write(accountOf(8, 21, 1), 5*mib) {
-			t.Fatalf("a user with %d MiB is refused, with %d MiB free", held, d.room/mib)
+	for _, victim := range []diskUser{accountOf(8, 21, 1), accountOf(0, 1, 1)} {
+		want := newFakeDisk(diskBytes).fill(victim)
+		if got := d.fill(victim); got < want*3/4 {
+			t.Errorf("%v stored %d MiB, want about %d as on an empty disk", victim.party, got/mib, want/mib)
 		}
 	}
 }

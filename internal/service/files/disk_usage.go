@@ -22,8 +22,8 @@ const (
 	maxUploaders = 100_000
 )
 
-// holdings are the bytes that files occupy on this node's disk, at each of a consumer's levels.
-type holdings struct {
+// usedBytes are the bytes that files occupy on this node's disk, at each of a diskUser's levels.
+type usedBytes struct {
 	all, developer, tenant int64
 	account                int64 // only its unfinished uploads and temporary files
 	uploadedToday          int64 // by the account, even if it has deleted the files
@@ -34,10 +34,10 @@ type diskUsage struct {
 	mu      sync.Mutex // guards the fields below
 	counts  diskCounts
 	next    time.Time               // when to recount
-	writers map[string]consumer     // by the file name of an unfinished upload; empty after a restart
+	writers map[string]diskUser     // by the file name of an unfinished upload; empty after a restart
 	today   map[limiter.Party]int64 // the bytes that each account has uploaded on day
 	day     time.Time
-	temps   map[*objects.Draft]consumer // closed files are removed by the next recount
+	temps   map[*objects.Draft]diskUser // closed files are removed by the next recount
 }
 
 type diskCounts struct {
@@ -51,7 +51,7 @@ func newDiskCounts() diskCounts {
 	return diskCounts{developers: map[uint64]int64{}, tenants: map[entity.Tenant]int64{}, accounts: map[limiter.Party]int64{}}
 }
 
-func (d *diskCounts) add(c consumer, bytes int64) {
+func (d *diskCounts) add(c diskUser, bytes int64) {
 	d.all += bytes
 	d.developers[c.developer] += bytes
 	d.tenants[c.party.Tenant] += bytes
@@ -59,7 +59,7 @@ func (d *diskCounts) add(c consumer, bytes int64) {
 }
 
 // addUpload records that c has written more bytes to the upload file with the given name.
-func (u *diskUsage) addUpload(c consumer, fileName string, bytes int) {
+func (u *diskUsage) addUpload(c diskUser, fileName string, bytes int) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	u.writers[fileName] = c
@@ -70,21 +70,21 @@ func (u *diskUsage) addUpload(c consumer, fileName string, bytes int) {
 }
 
 // addTemp counts a temporary file from the next recount until it is closed.
-func (u *diskUsage) addTemp(c consumer, f *objects.Draft) {
+func (u *diskUsage) addTemp(c diskUser, f *objects.Draft) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	u.temps[f] = c
 }
 
-// heldBy returns the holdings of c. If a recount is due, one caller runs it while the others use the old counts.
-func (s *Service) heldBy(c consumer) holdings {
+// heldBy returns the bytes that c uses. If a recount is due, one caller runs it while the others use the old counts.
+func (s *Service) heldBy(c diskUser) usedBytes {
 	u := &s.usage
 	if u.claimRecount() {
 		s.recount()
 	}
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	return holdings{u.counts.all, u.counts.developers[c.developer], u.counts.tenants[c.party.Tenant], u.counts.accounts[c.party], u.today[c.party]}
+	return usedBytes{u.counts.all, u.counts.developers[c.developer], u.counts.tenants[c.party.Tenant], u.counts.accounts[c.party], u.today[c.party]}
 }
 
 func (u *diskUsage) claimRecount() bool {
@@ -105,8 +105,8 @@ func (u *diskUsage) claimRecount() bool {
 // recount adds up the tenants' objects, the files in the upload directory and the temporary files.
 func (s *Service) recount() {
 	began, counts, u := time.Now(), newDiskCounts(), &s.usage
-	tenantOf := func(t entity.Tenant) consumer {
-		return consumer{party: limiter.Party{Tenant: t}, developer: s.Tenants.Developer(t)}
+	tenantOf := func(t entity.Tenant) diskUser {
+		return diskUser{party: limiter.Party{Tenant: t}, developer: s.Tenants.Developer(t)}
 	}
 	if s.StoredBytes != nil {
 		for _, t := range s.Tenants.All() {

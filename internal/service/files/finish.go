@@ -100,7 +100,7 @@ func (u *upload) clean() (facts *pb.FileMetadata, path string, err error) {
 	case errors.Is(err, media.ErrTooManyPixels):
 		err = u.refuse(tooManyPixels, errTooManyPixels)
 	case errors.Is(err, limiter.ErrShareExceeded):
-		err = u.metrics.problem(overloaded, errTooManyTransfers)
+		err = u.metrics.problem(overloaded, limiter.ErrShareExceeded)
 	case errors.Is(err, media.ErrBusy):
 		err = u.metrics.problem(overloaded, errMediaProcessingBusy)
 	default:
@@ -111,7 +111,7 @@ func (u *upload) clean() (facts *pb.FileMetadata, path string, err error) {
 
 func (u *upload) cleanMedia(kind media.Kind, facts *pb.FileMetadata) (path string, err error) {
 	if !u.chargeDelay(u.who, 0) {
-		return "", media.ErrBusy
+		return "", limiter.ErrShareExceeded
 	}
 	switch kind {
 	case media.Image:

@@ -78,7 +78,7 @@ func (f *File) Send(x *httpapi.Exchange) *httpapi.Problem {
 		if err != nil {
 			return fileProblem(err)
 		}
-		x.Ctx.SetBodyStream(&downloadBody{Download: body, conn: x.Conn(), pace: pace{transfers: f.service.transfers, maxStall: stallTimeout}}, int(length))
+		x.Ctx.SetBodyStream(&downloadBody{Download: body, conn: x.Conn(), speedCheck: speedCheck{transfers: f.service.transfers, maxStall: stallTimeout}}, int(length))
 	}
 	if x.Ctx.Response.StatusCode() == fasthttp.StatusPartialContent {
 		x.Ctx.Response.Header.SetContentRange(int(from), int(from+length-1), int(f.Bytes))
@@ -128,9 +128,9 @@ func (f *File) ETag() string { return fmt.Sprintf(`"%s-%d"`, f.place.Ref, f.size
 // downloadBody streams a file download to a connection.
 type downloadBody struct {
 	*Download
-	conn httpapi.Conn
-	to   io.Writer
-	pace pace
+	conn       httpapi.Conn
+	to         io.Writer
+	speedCheck speedCheck
 }
 
 // WriteTo implements io.WriterTo, which fasthttp prefers.
@@ -146,11 +146,11 @@ func (b *downloadBody) WriteTo(w io.Writer) (int64, error) {
 func (b *downloadBody) Write(buffer []byte) (int, error) {
 	began := time.Now()
 	// Check the context last, because the new deadline may overwrite one set by cancellation.
-	if err := errors.Join(b.conn.SetWriteDeadline(b.pace.deadline(began)), b.Context().Err()); err != nil {
+	if err := errors.Join(b.conn.SetWriteDeadline(b.speedCheck.deadline(began)), b.Context().Err()); err != nil {
 		return 0, err
 	}
 	n, err := b.to.Write(buffer)
-	b.pace.record(n, time.Since(began))
+	b.speedCheck.record(n, time.Since(began))
 	return n, err
 }
 

@@ -141,7 +141,7 @@ func (s *Service) patchUpload(x *httpapi.Exchange, record uploadRow) *httpapi.Pr
 func (s *Service) writeUpload(x *httpapi.Exchange, record uploadRow, piece Chunk) *httpapi.Problem {
 	c := x.Conn()
 	body := &uploadBody{conn: c, stream: x.Ctx.Request.BodyStream(), announced: int64(x.Ctx.Request.Header.ContentLength())}
-	body.pace = pace{transfers: s.transfers, maxStall: cmp.Or(s.UploadStallTimeout, stallTimeout)}
+	body.speedCheck = speedCheck{transfers: s.transfers, maxStall: cmp.Or(s.UploadStallTimeout, stallTimeout)}
 	piece.Body = body.until
 	if p := parseChecksum(x, &piece); p != nil {
 		return p
@@ -205,14 +205,14 @@ func fileProblem(err error) *httpapi.Problem {
 
 // uploadBody reads the body of an upload and enforces a minimum transfer rate.
 type uploadBody struct {
-	conn      httpapi.Conn
-	stream    io.Reader // nil if the request has no body
-	announced int64     // Content-Length, or negative if chunked
-	ctx       context.Context
-	stop      func() bool
-	pace      pace
-	bytes     int64
-	whole     bool
+	conn       httpapi.Conn
+	stream     io.Reader // nil if the request has no body
+	announced  int64     // Content-Length, or negative if chunked
+	ctx        context.Context
+	stop       func() bool
+	speedCheck speedCheck
+	bytes      int64
+	whole      bool
 }
 
 // until returns b as a reader that fails once ctx is done.
@@ -234,13 +234,13 @@ func (b *uploadBody) detach() {
 func (b *uploadBody) Read(to []byte) (n int, err error) {
 	began := time.Now()
 	// Check the context last, because the new deadline may overwrite one set by cancellation.
-	if err = errors.Join(b.conn.SetReadDeadline(b.pace.deadline(began)), b.ctx.Err()); err != nil {
+	if err = errors.Join(b.conn.SetReadDeadline(b.speedCheck.deadline(began)), b.ctx.Err()); err != nil {
 		return 0, err
 	}
 	if err = io.EOF; b.stream != nil {
 		n, err = b.stream.Read(to)
 	}
-	b.pace.record(n, time.Since(began))
+	b.speedCheck.record(n, time.Since(began))
 	if b.bytes += int64(n); err == io.EOF {
 		if b.bytes < b.announced { // fasthttp does not detect a truncated body.
 			return n, io.ErrUnexpectedEOF

@@ -79,19 +79,19 @@ func (s *Service) beginLinkDownload(creator entity.Caller, object string) (end f
 	}), nil
 }
 
-// A pace enforces the minimum speed of a transfer. Waiting for the client uses up the time that is left, and each
+// A speedCheck enforces the minimum speed of a transfer. Waiting for the client uses up the time that is left, and each
 // transferred byte adds to it, up to maxStall.
-type pace struct {
+type speedCheck struct {
 	transfers *limiter.Pool
 	maxStall  time.Duration
 	behind    time.Duration // how much of maxStall is used up
 }
 
 // deadline returns when a read or write that starts now must end.
-func (p *pace) deadline(now time.Time) time.Time { return now.Add(p.maxStall - p.behind) }
+func (p *speedCheck) deadline(now time.Time) time.Time { return now.Add(p.maxStall - p.behind) }
 
 // record accounts for a read or write.
-func (p *pace) record(bytes int, took time.Duration) {
+func (p *speedCheck) record(bytes int, took time.Duration) {
 	rate := time.Duration(minRate)
 	if slots := p.transfers.Stats(); slots.Used > slots.Capacity/2 {
 		rate = minBusyRate

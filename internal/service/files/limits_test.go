@@ -56,7 +56,7 @@ func TestPace_EndsSlowTransfers(t *testing.T) {
 		{"a slow network while slots are short", 3, 8 << 10, true},
 		{"an ordinary network while slots are short", 3, 32 << 10, false},
 	} {
-		p := pace{transfers: limiter.NewTenantPool(limiter.Config{Capacity: 4}), maxStall: stallTimeout}
+		p := speedCheck{transfers: limiter.NewTenantPool(limiter.Config{Capacity: 4}), maxStall: stallTimeout}
 		if _, err := p.transfers.Take(limiter.Party{}, int64(c.slots)); err != nil {
 			t.Fatal(err)
 		}
@@ -81,7 +81,7 @@ func TestCleaner_ThrottlesUserWhoDelaysOthers(t *testing.T) {
 		u.chargeDelay(u.who, 100*time.Millisecond)
 	}
 	for _, kind := range []media.Kind{media.Image, media.Video, media.Sound} {
-		if _, err := u.cleanMedia(kind, nil); !errors.Is(err, media.ErrBusy) {
+		if _, err := u.cleanMedia(kind, nil); !errors.Is(err, limiter.ErrShareExceeded) {
 			t.Errorf("they get %v for a file of kind %v, want to try again", err, kind)
 		}
 	}
@@ -104,7 +104,7 @@ func TestCleaner_ChargesVideoTimeToOwner(t *testing.T) {
 	defer u.file.Close()
 	u.chargeDelay(u.who, 5900*time.Millisecond)
 	for range 100 {
-		if _, err := u.cleanMedia(media.Video, &pb.FileMetadata{}); errors.Is(err, media.ErrBusy) {
+		if _, err := u.cleanMedia(media.Video, &pb.FileMetadata{}); errors.Is(err, limiter.ErrShareExceeded) {
 			return
 		}
 	}

@@ -108,7 +108,7 @@ func New(deps Deps) (*Service, error) {
 	s.cleaner.Limiter, s.delays = deps.Tenants.Limiter(), ratelimit.NewBuckets[ratelimit.User]()
 	s.cleaner.Init()
 	s.transfers, s.linkDownloads = newTransferPools(deps.Tenants.Limiter(), deps.MaxTransfers)
-	s.usage = diskUsage{counts: newDiskCounts(), writers: map[string]consumer{}, today: map[limiter.Party]int64{}, temps: map[*objects.Draft]consumer{}}
+	s.usage = diskUsage{counts: newDiskCounts(), writers: map[string]diskUser{}, today: map[limiter.Party]int64{}, temps: map[*objects.Draft]diskUser{}}
 	return s, nil
 }
 

@@ -17,7 +17,7 @@ func (s *Service) CreateTemp(who entity.Caller, bytes uint64) (*objects.Draft, e
 	if err := s.requireDiskSpace(bytes); err != nil {
 		return nil, err
 	}
-	c, err := s.consumerOf(who, 0, false)
+	c, err := s.diskUserOf(who, 0, false)
 	if err != nil {
 		return nil, err
 	}

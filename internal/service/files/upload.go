@@ -102,7 +102,7 @@ type upload struct {
 	*Service
 	who      entity.Caller
 	uploader uint64   // see pb.UploadResponse.Account
-	payer    consumer // set by write
+	payer    diskUser // set by write
 	record   uploadRow
 	name     string // object name
 	row      *pb.OwnFile
@@ -187,7 +187,7 @@ func (u *upload) write(p Chunk) (err error) {
 
 // requireRoom checks that the rest of the upload fits the tenant's quota, the disk, and the uploader's share of the disk.
 func (u *upload) requireRoom() (err error) {
-	u.payer, err = u.consumerOf(u.who, u.uploader, true)
+	u.payer, err = u.diskUserOf(u.who, u.uploader, true)
 	switch {
 	case err != nil && entity.Public(err).Code == entity.TooLarge:
 		return u.refuse(overLimit, err) // This brings the tenant back within its quota, so other uploads can finish.
