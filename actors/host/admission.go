@@ -4,6 +4,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"kith/actors/entity"
 	"kith/actors/limiter"
 )
 
@@ -58,25 +59,39 @@ func (a *admissionControl) tick() {
 	a.slots.SetCapacity(max(minQueueLimit, a.limit.Load()))
 }
 
-// admit reports whether a job's call may join the given number of unreleased jobs. It may set j.slot.
-func (a *admissionControl) admit(j *Job, queued int64) bool {
+// admit returns an error unless a job's call may join the given number of unreleased jobs. It may set j.slot.
+func (a *admissionControl) admit(j *Job, queued int64) *entity.Error {
 	limit, m := a.limit.Load(), j.call.Method
 	switch {
 	case limit == 0, m.Urgent:
-		return true
+		return nil
 	case queued >= limit:
 		a.overflowed.Store(true)
-		return false
+		return entity.ErrServerOverloaded
 	case m.Pace != 0 && queued >= limit/pacedShare:
-		return false
+		return entity.ErrServerOverloaded
 	}
 	slot, err := a.slots.Take(limiter.PartyOf(j.call.Caller), 1)
 	if err != nil {
 		a.overflowed.Store(true)
-		return false
+		return queueError(entity.Public(err), isClientRequest(j.call))
 	}
 	j.slot = &slot
-	return true
+	return nil
+}
+
+// isClientRequest reports whether the call's error goes directly to a device, a bot, a server key or a visitor.
+func isClientRequest(c *entity.Call) bool {
+	return !c.Method.Internal && (isBudgeted(c) || c.Caller.IsAnonymous())
+}
+
+// queueError returns the error for work that a queue has rejected. Only a client learns that it has exceeded its
+// share, because the server retries its own work only after an Overloaded error.
+func queueError(err *entity.Error, forClient bool) *entity.Error {
+	if err == limiter.ErrShareExceeded && !forClient {
+		return entity.ErrServerOverloaded
+	}
+	return err
 }
 
 // releaseSlot frees the job's slot in admissionControl, if it has one.

@@ -8,6 +8,7 @@ import (
 
 	"kith/actors/entity"
 	. "kith/actors/entity/entitytest"
+	"kith/actors/limiter"
 )
 
 // admits submits a command whose method has the given pace, and reports whether it was queued. Each counter has its own
@@ -73,6 +74,15 @@ func TestAdmission_FloodLeavesRoomForOthers(t *testing.T) {
 	n.admission.tick()
 	for i := range uint64(2 * minQueueLimit) {
 		n.admits(1+i, 0)
+	}
+	for _, c := range []struct {
+		device string
+		want   *entity.Error
+	}{{"phone", limiter.ErrShareExceeded}, {"", entity.ErrServerOverloaded}} {
+		flooder := entity.UserCaller(n.tenant("acme"), "user1", c.device)
+		if r, _ := n.command(&Job{call: n.callBy(flooder, &DoRequest{CounterId: 1})}); r.Err != c.want {
+			t.Errorf("device %q: the flooding tenant gets %v, want %v", c.device, r.Err, c.want)
+		}
 	}
 	if !n.admitsFrom(n.caller("zeta", "zoe"), 1, 0) {
 		t.Error("another tenant's command was rejected")

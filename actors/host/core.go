@@ -312,19 +312,32 @@ func (c *Core) command(j *Job) (r entity.Result, now bool) {
 		return entity.Result{Reply: call.Method.NewReply()}, true
 	}
 	c.startTimeline(j)
-	switch queued := c.unreleased.Load(); {
-	case c.full() && !call.Method.Frees && !call.Method.IsEssential():
-		r = c.overloaded(errDiskNearlyFull)
-	case !c.admission.admit(j, queued) || queued >= int64(c.MaxUnreleased) || c.bytes.Load() >= c.MaxUnreleasedBytes:
-		r = c.overloaded(entity.ErrServerOverloaded)
-	case call.Method.Yields && c.outbox.behind(call.To), !c.post(call.To, j, c.MaxMailbox):
-		r = c.overloaded(errEntityBusy)
-	default:
+	err := c.admitAndPost(j)
+	if err == nil {
 		return r, false
 	}
 	j.releaseSlot()
 	c.throttle.refund(call)
-	return r, true
+	return c.overloaded(err), true
+}
+
+// admitAndPost posts a command to its entity, unless the disk, the server or the entity has no room for it.
+func (c *Core) admitAndPost(j *Job) *entity.Error {
+	call := j.call
+	if c.full() && !call.Method.Frees && !call.Method.IsEssential() {
+		return errDiskNearlyFull
+	}
+	queued := c.unreleased.Load()
+	if err := c.admission.admit(j, queued); err != nil {
+		return err
+	}
+	if queued >= int64(c.MaxUnreleased) || c.bytes.Load() >= c.MaxUnreleasedBytes {
+		return entity.ErrServerOverloaded
+	}
+	if call.Method.Yields && c.outbox.behind(call.To) || !c.post(call.To, j, c.MaxMailbox) {
+		return errEntityBusy
+	}
+	return nil
 }
 
 func (r *Replica) overloaded(err *entity.Error) entity.Result {

@@ -66,8 +66,8 @@ const (
 	maxLaneLength = 128
 )
 
-// queryConfig describes fairQueue.slots. Its errors are all Overloaded, because that makes the server retry its own reads.
-var queryConfig = limiter.Config{Name: "queries", Capacity: maxWaiting, ErrShare: entity.ErrServerOverloaded}
+// queryConfig describes fairQueue.slots.
+var queryConfig = limiter.Config{Name: "queries", Capacity: maxWaiting}
 
 // add queues a task, or returns an error if there is no room. turn must schedule runNextRead in the pool,
 // and report whether it succeeded.
@@ -87,7 +87,7 @@ func (l *fairQueue) add(who entity.Caller, why readClass, q readTask, turn func(
 	}
 	q.slot = l.slots.EmptyLease(limiter.PartyOf(who))
 	if err := q.slot.Resize(1); err != nil {
-		return entity.Public(err)
+		return queueError(entity.Public(err), why == forQueries)
 	}
 	if l.turns <= l.waiting {
 		if !turn() {

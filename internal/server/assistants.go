@@ -28,7 +28,7 @@ func (n *Node) assistantService() service {
 		},
 		LoadKeys: func(t *tenancy.Tenant) error { return n.assistants.LoadKeys(t) },
 		Mount: func(h *httpapi.Server) error {
-			return (&aiapi.API{Worker: n.assistants, Now: n.Host.Now, Log: n.Log}).Mount(h)
+			return (&aiapi.API{Worker: n.assistants, Limiter: n.Tenants.Limiter(), Now: n.Host.Now, Log: n.Log}).Mount(h)
 		},
 		Start:    func() error { n.assistants.Serve(n.Host); return nil },
 		StepDown: func() { n.assistants.Yield() },

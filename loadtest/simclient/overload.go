@@ -1,11 +1,17 @@
 package simclient
 
-import "kith/actors/entity"
+import (
+	"bytes"
+
+	"kith/actors/entity"
+	"kith/actors/limiter"
+)
 
 // dropRejected gives up a call or a message that an overloaded server did not run, and reports whether the
 // test may continue. The oracle reports a violation if such a message is delivered.
-func (u *User) dropRejected(id, code uint32) bool {
-	if code != entity.Overloaded.Wire() || u.conversation.config.Rejected == nil {
+func (u *User) dropRejected(id, code uint32, message []byte) bool {
+	isOverload := code == entity.Overloaded.Wire() || bytes.Contains(message, []byte(limiter.ErrShareExceeded.Msg))
+	if !isOverload || u.conversation.config.Rejected == nil {
 		return false
 	}
 	rejected := u.conversation.config.Rejected

@@ -340,7 +340,7 @@ func (u *User) Replied(id uint32, data []byte) error {
 
 // Refused implements Handler.
 func (u *User) Refused(id, code uint32, sentence []byte) error {
-	if u.dropRejected(id, code) {
+	if u.dropRejected(id, code, sentence) {
 		return nil
 	}
 	err := refused(id, code, sentence)

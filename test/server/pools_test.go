@@ -78,6 +78,10 @@ func (u poolUse) wantRejected(t *testing.T, pool *limiter.Pool, payer limiter.Pa
 	if err == nil && u.await == nil {
 		t.Errorf("%s: a request beyond the caller's share succeeded", name)
 	}
+	// A message check runs inside a Step, which must fail as overloaded so that a tell or a timer retries it.
+	if err != nil && strings.HasPrefix(err.Error(), "status 5") && name != "message_checks" {
+		t.Errorf("%s: a request beyond the caller's share got %v, want status 429", name, err)
+	}
 }
 
 func (u poolUse) wantServed(t *testing.T, pool *limiter.Pool, attacker string, parties []limiter.Party) {
@@ -193,6 +197,7 @@ func (fx *poolFixture) uses() map[string]poolUse {
 		return nil
 	}
 	return map[string]poolUse{
+		"ai_requests":           {request: func() error { return statusError(fx.ann.request("GET", "/v1/models", nil)) }},
 		"assistant_answers":     {request: ask, await: awaitAnswer, perTenant: true},
 		"assistant_streams:ask": {request: ask, await: awaitAnswer},
 		"bot_media_probes":      {request: sendVideo},

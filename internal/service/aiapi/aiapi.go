@@ -15,21 +15,22 @@ import (
 	"log/slog"
 	"net/http"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	"kith/actors/entity"
+	"kith/actors/limiter"
 	"kith/actors/pb"
 	"kith/internal/service/assistants"
 )
 
 // An API serves the OpenAI-compatible API. All exported fields are required.
 type API struct {
-	Worker *assistants.Worker
-	Now    func() time.Time
-	Log    *slog.Logger
+	Worker  *assistants.Worker
+	Limiter *limiter.Limiter
+	Now     func() time.Time
+	Log     *slog.Logger
 
-	open atomic.Int64 // requests in flight
+	requests *limiter.Pool // in progress; set by Mount
 }
 
 type object = map[string]any

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"kith/actors/entity"
+	"kith/actors/limiter"
 	"kith/gateway/httpapi"
 )
 
@@ -69,6 +70,10 @@ type endpoint func(context.Context, *apiRequest) (any, error)
 
 // Mount adds the API's routes to h.
 func (api *API) Mount(h *httpapi.Server) error {
+	// Use only a quarter of the connections, because a request can hold its connection for 30 minutes, and
+	// downloads may use half of them.
+	pool := limiter.Config{Name: "ai_requests", Capacity: int64(max(1, h.Config().MaxConns/4)), ErrFull: errTooManyAIRequests}
+	api.requests = api.Limiter.NewPool(pool)
 	route := func(name, wildcard, method, rules string, answer endpoint) httpapi.Route {
 		return httpapi.Route{
 			Path: "/v1/" + name + wildcard, Name: name, Methods: []string{method}, Rules: rules, MaxBodyBytes: maxRequestBytes, WriteError: writeError,
@@ -89,12 +94,9 @@ func (api *API) Mount(h *httpapi.Server) error {
 // serve runs answer in a new goroutine and waits for the reply or the first event, so that early
 // failures get a proper HTTP status.
 func (api *API) serve(h *httpapi.Server, x *httpapi.Exchange, answer endpoint) *httpapi.Problem {
-	// Use only a quarter of the connections, because a request can hold its connection for 30 minutes, and
-	// downloads may use half of them.
-	maxOpen := max(1, h.Config().MaxConns/4)
-	if api.open.Add(1) > int64(maxOpen) {
-		api.open.Add(-1)
-		return httpapi.ProblemOf(errTooManyAIRequests)
+	slot, err := api.requests.Take(limiter.PartyOf(x.Caller), 1)
+	if err != nil {
+		return httpapi.ProblemOf(err)
 	}
 	ctx, cancel := context.WithCancelCause(h.Context())
 	es := &eventStream{conn: x.Conn(), timeout: h.Config().WriteTimeout, cancel: cancel, begun: make(chan struct{}), done: make(chan struct{})}
@@ -105,7 +107,7 @@ func (api *API) serve(h *httpapi.Server, x *httpapi.Exchange, answer endpoint) *
 	var p *httpapi.Problem
 	go func() { // Exits when ctx is canceled. The response waits for this goroutine.
 		defer close(es.done)
-		defer api.open.Add(-1)
+		defer slot.Release()
 		p = h.WithRecovery(func(*httpapi.Exchange) *httpapi.Problem {
 			var err error
 			reply, err = answer(ctx, q)
